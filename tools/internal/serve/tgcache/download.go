@@ -38,8 +38,10 @@ func (c unitCopy) readDownload(ctx context.Context) refill.Clone {
 // matchListings compares the copy with the commits in Terragrunt's store. A file is unchanged if any commit has it, because a second
 // download removes nothing. It is edited or deleted if a commit with the most equal names and contents has it otherwise.
 func (c unitCopy) matchListings() refill.Clone {
-	listings := storedListings()
-	if len(listings) == 0 {
+	cache, err := os.UserCacheDir()
+	trees := filepath.Join(cache, "terragrunt", "cas", "store", "trees")
+	listings := fsutil.ListFiles(trees)
+	if err != nil || len(listings) == 0 {
 		return nil
 	}
 	blobs := map[string]string{}
@@ -50,7 +52,7 @@ func (c unitCopy) matchListings() refill.Clone {
 	var closest []string
 	most := 1
 	for _, file := range listings {
-		listing := readListing(file)
+		listing := readListing(filepath.Join(trees, file))
 		matches := 0
 		for name, id := range listing {
 			if blobs[name] != "" {
@@ -76,18 +78,6 @@ func (c unitCopy) matchListings() refill.Clone {
 		if !files[name] {
 			files[name] = false
 		}
-	}
-	return files
-}
-
-func storedListings() (files []string) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return nil
-	}
-	trees := filepath.Join(cache, "terragrunt", "cas", "store", "trees")
-	for _, name := range fsutil.ListFiles(trees) {
-		files = append(files, filepath.Join(trees, name))
 	}
 	return files
 }

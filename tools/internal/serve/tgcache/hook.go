@@ -41,17 +41,20 @@ func (c unitCopy) touchedByHook(old stamp, difference refill.Difference) []strin
 
 // keepEdits returns the result for a copy that cannot be refilled. outdated are its files of another revision. The command stops
 // only if there are some, and the unit has a hook that the user can change.
-func keepEdits(unit terragrunt.Unit, edited, outdated []string) error {
+func keepEdits(unit terragrunt.Unit, edited, outdated []string) (err error) {
 	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
 	const unread = "an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in "
 	switch {
-	case !hasDownloadHook(unit) && unit.IsStored():
-		return notLocked(fmt.Sprintf("%s%s.\nTo restore those files, save any local state, and delete the unit's cached copy. %s, "+
-			"and generate the stack again", unread, printable.Few(slices.Concat(edited, outdated)), storeAdvice))
 	case !hasDownloadHook(unit):
-		return notLocked(unread + printable.Few(slices.Concat(edited, outdated)))
+		err = notLocked(unread + printable.Few(slices.Concat(edited, outdated)))
 	case len(outdated) == 0:
-		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))
+		err = notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))
+	default:
+		err = fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Few(edited), advice)
 	}
-	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Few(edited), advice)
+	if !unit.IsStored() {
+		return err
+	}
+	return fmt.Errorf("%w.\nTo restore those files, save any local state, and delete the unit's cached copy. %s, "+
+		"and generate the stack again", err, storeAdvice)
 }

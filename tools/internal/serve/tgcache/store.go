@@ -8,14 +8,14 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
-	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // With update_source_with_cas, a generated unit has the source cas::HASH, which stands for a directory of its template's commit. Its copy
 // is filled and stamped like any other. But each commit gets a copy of its own, so no stamp shows that the source has changed since a plan
-// was saved. A file beside the copies therefore names the one in which the unit last ran.
+// was saved. A file beside the copies therefore names the one in which a plan may be applied. Only `plan -out` and the user's own
+// init name another, because Terragrunt also runs init by itself: before `apply FILE`, and to read the outputs of a dependency.
 
 const storeAdvice = "If Terragrunt's store has been edited, delete terragrunt/cas in your cache directory"
 
@@ -50,26 +50,31 @@ func (c Cache) storedSourceOf(unit terragrunt.Unit) (source, error) {
 	return s, nil
 }
 
-func (c unitCopy) lastRunFile() string { return c.beside("last-run") }
+func (c unitCopy) plannedFile() string { return c.beside("last-run") }
 
-// noteOtherCopies comes before a stored source gets its copy. The unit may have run in another without a record, as with plain Terragrunt.
-func (c unitCopy) noteOtherCopies() error {
-	if c.source.isStored() && !fsutil.Exists(c.lastRunFile()) && !fsutil.Exists(c.top) && fsutil.Exists(filepath.Dir(c.top)) {
-		return fsutil.Write(c.lastRunFile(), nil, 0o644)
+// acceptPlansIn records the name of a copy. An empty name has each saved plan refused, until the unit is planned again.
+func (c unitCopy) acceptPlansIn(name string) error {
+	if !c.source.isStored() {
+		return nil
+	}
+	return fsutil.Write(c.plannedFile(), []byte(name), 0o644)
+}
+
+// notePlans comes before a copy is filled. Without a record, another copy may still have saved a plan, as with plain Terragrunt.
+func (c unitCopy) notePlans(isUsersInit bool) error {
+	switch {
+	case isUsersInit:
+		return c.acceptPlansIn(c.source.urlHash)
+	case !fsutil.Exists(c.plannedFile()) && !fsutil.Exists(c.top) && fsutil.Exists(filepath.Dir(c.top)):
+		return c.acceptPlansIn("")
 	}
 	return nil
 }
 
-// followLastRun refuses a saved plan if the unit last ran in another copy, and records this copy for a command that may save one.
-func (c unitCopy) followLastRun(use tfcli.Use) error {
-	last, err := os.ReadFile(c.lastRunFile())
-	switch {
-	case !c.source.isStored(), string(last) == c.source.urlHash:
-	case c.cache.PreparesApply: // Terragrunt also runs init in a unit that it leaves out, to read its outputs
-	case use == tfcli.UsesConfiguration:
-		return fsutil.Write(c.lastRunFile(), []byte(c.source.urlHash), 0o644)
-	case use == tfcli.AppliesPlan && err == nil:
-		return fmt.Errorf("%w, to %s.\n%s", ErrPlanOutdated, c.source, planAdvice)
+// checkPlannedCopy returns ErrPlanOutdated if there is a record, and it does not name this copy.
+func (c unitCopy) checkPlannedCopy() error {
+	if name, err := os.ReadFile(c.plannedFile()); err != nil || !c.source.isStored() || string(name) == c.source.urlHash {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%w since this unit was planned, or its copy had other files. It is %s.\n%s", ErrPlanOutdated, c.source, planAdvice)
 }

@@ -18,6 +18,9 @@ const (
 	stackPlan = "terragrunt stack run plan"
 	outDir    = ` --out-dir "$HOME/plans"`
 	applied   = "Apply complete"
+
+	stackApply  = "terragrunt stack run apply" + outDir
+	deleteStore = `rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/terragrunt/cas" "$HOME/Library/Caches/terragrunt/cas"`
 )
 
 var outdated = tgcache.ErrPlanOutdated.Error()
@@ -169,20 +172,41 @@ func TestStoredSourceMayBeChangedByItsUnit(t *testing.T) {
 }
 
 // The edit might be the work of the hook, so it cannot be undone.
-func TestEditedStoreIsRefusedBesideAnUnknownHook(t *testing.T) {
+func TestEditedStoreIsRefusedBesideAHook(t *testing.T) {
+	t.Parallel()
+	for name, command := range map[string]string{"unknown": `get_env("HOOKED", "plan")`, "of the download": `"init-from-module"`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newStoreBed(t)
+			b.pull(storedCatalog("locked", "after_hook \"h\" {\ncommands = ["+command+"]\nexecute = [\"true\"]\n}\n", ""))
+			b.stack("dev", "main")
+			b.stack("prod", "main")
+			b.plainIn("dev", stackPlan)
+			b.editInPlace("dev"+unitA, "edited")
+			b.shows(b.in("prod", 1, stackPlan), tgcache.ErrNotLocked.Error(), "terragrunt/cas", "!<edited>")
+			b.shows(b.sh(0, "cd prod; "+stackPlan), tgcache.ErrNotLocked.Error(), "<edited>")
+
+			b.must(os.RemoveAll(b.copyOf("prod" + unitA)))
+			b.sh(0, deleteStore)
+			b.shows(b.in("prod", 0, stackPlan), "<locked>", silent)
+		})
+	}
+}
+
+// Only the stamp knows that file, once it is no read-only link and the store has no listing of its commit.
+func TestDataFileOfAFormerDownloadGoesWithoutTheStore(t *testing.T) {
 	t.Parallel()
 	b := newStoreBed(t)
-	b.pull(storedCatalog("locked", "before_hook \"h\" {\ncommands = [get_env(\"HOOKED\", \"plan\")]\nexecute = [\"true\"]\n}\n", ""))
-	b.stack("dev", "main")
-	b.stack("prod", "main")
-	b.plainIn("dev", stackPlan)
-	b.editInPlace("dev"+unitA, "edited")
-	b.shows(b.in("prod", 1, stackPlan), tgcache.ErrNotLocked.Error(), "terragrunt/cas", "!<edited>")
-	b.shows(b.sh(0, "cd prod; "+stackPlan), tgcache.ErrNotLocked.Error(), "<edited>")
-
-	b.must(os.RemoveAll(b.copyOf("prod" + unitA)))
-	b.sh(0, `rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/terragrunt/cas" "$HOME/Library/Caches/terragrunt/cas"`)
-	b.shows(b.in("prod", 0, stackPlan), "<locked>", silent)
+	v1, v2 := registry.Files{"net/main.tf": resource, "net/old.json": "1"}, registry.Files{"net/main.tf": resource}
+	b.tag("v1", v1)
+	b.tag("v2", v2)
+	b.lock(gitPackage, "", v1)
+	b.unit("app", gitSource)
+	b.in("app", 0, `"$UNSHIMMED" plan; `+deleteStore)
+	b.lock(strings.Replace(gitPackage, "v1", "v2", 1), "", v2)
+	b.unit("app", strings.Replace(gitSource, "v1", "v2", 1))
+	b.shows(b.in("app", 1, `"$UNSHIMMED" plan`), tgcache.ErrRefilled.Error())
+	b.expect(b.copyOf("app"), registry.Files{"net/old.json": ""})
 }
 
 // Earlier releases have left such a copy as plain Terragrunt does, without a stamp.
@@ -203,36 +227,92 @@ func TestUnstampedStoredCopyKeepsItsStateAndPlan(t *testing.T) {
 	b.shows(b.in("prod", 1, `terragrunt run --all apply "$HOME/saved"`), outdated, "!"+applied)
 }
 
+func TestSavedPlanIsRefusedOnceItsUnstampedCopyIsRestored(t *testing.T) {
+	t.Parallel()
+	b := newStoreBed(t)
+	b.stack("live", "main", "main")
+	const hook = "before_hook \"h\" {\ncommands = [\"plan\"]\nexecute = [\"sh\", \"-c\", \"printf built >fn.zip\"]\n}\n"
+	files := storedCatalog("first", "mutable = true\n"+hook, "")
+	files["net/fn.zip"] = "committed"
+	b.pull(files)
+	b.plainIn("live", stackPlan+outDir)
+	b.write(filepath.Join(b.moduleOf("live/.terragrunt-stack/b"), "fn.zip"), "committed")
+	b.shows(b.in("live", 0, stackApply+" --filter b"), applied) // which restores the copy of a
+	b.shows(b.in("live", 1, stackApply+" --filter a"), outdated, "!"+applied)
+	b.shows(b.in("live", 0, stackPlan+outDir+"; "+stackApply), applied)
+	b.expect(b.moduleOf("live"+unitA), registry.Files{"fn.zip": "built"})
+}
+
+// Terragrunt runs init by itself in the copy of the new commit, where the shim sees no saved plan.
+func TestAutomaticInitKeepsASavedPlanRefused(t *testing.T) {
+	t.Parallel()
+	const apply = `terragrunt apply "$HOME/saved"`
+	for name, c := range map[string]struct{ settings, script string }{
+		"an extra argument": {"extra_arguments \"p\" {\ncommands = [\"apply\"]\narguments = [\"HOME/saved\"]\n}\n", "terragrunt apply"},
+		"a dependent":       {"", `(cd "$BUILD_WORKSPACE_DIRECTORY/app"; terragrunt init; terragrunt plan -out=saved); ` + apply},
+		"past the shim":     {"", `"$UNSHIMMED" apply "$HOME/saved"`},
+		"an unsaved plan":   {"", "terragrunt plan; " + apply},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newStoreBed(t)
+			b.stack("live", "main")
+			b.write("app/terragrunt.hcl", strings.Replace(dependsOn("../live"+unitA), "}", "mock_outputs = { x = 1 }\n}", 1))
+			b.write("app/main.tf", resource)
+			const enter, plan = "terragrunt stack generate; cd .terragrunt-stack/a; ", `terragrunt plan -out "$HOME/saved"; `
+			settings := strings.Replace(c.settings, "HOME", b.home, 1)
+			b.pull(storedCatalog("first", settings, ""))
+			b.in("live", 0, enter+plan)
+			b.pull(storedCatalog("second", settings, ""))
+			b.shows(b.in("live", 1, enter+c.script), outdated, "!"+applied)
+			b.shows(b.in("live", 0, enter+plan+c.script), applied, "<second>")
+		})
+	}
+}
+
+func TestUsedRunnerAppliesAPlanOfAnotherJobAfterInit(t *testing.T) {
+	t.Parallel()
+	b := newStoreBed(t)
+	b.stack("planner", "main")
+	b.stack("runner", "main")
+	b.pull(storedCatalog("first", "", ""))
+	b.in("planner", 0, stackPlan+outDir)
+	b.shows(b.in("runner", 0, stackApply), applied, silent)
+	b.pull(storedCatalog("second", "", ""))
+	b.in("planner", 0, stackPlan+outDir)
+	b.shows(b.in("runner", 1, stackApply), outdated, "!"+applied)
+	b.shows(b.in("runner", 0, "terragrunt stack run init --filter a; "+stackApply), applied, "<second>", silent)
+}
+
 func TestSavedPlanOfAStoredSourceIsRefusedAfterAPull(t *testing.T) {
 	t.Parallel()
 	b := newStoreBed(t)
 	b.stack("live", "main")
-	const apply = "terragrunt stack run apply" + outDir
 	const hook = "before_hook \"h\" {\ncommands = [\"apply\"]\nexecute = [\"terraform\", \"validate\"]\n}\n"
 	first := b.pull(storedCatalog("first", "", ""))
 	b.in("live", 0, stackPlan+outDir)
 	second := b.pull(storedCatalog("second", hook, ""))
 	for _, script := range []string{
-		apply,
-		apply + " --filter a",
-		"terragrunt stack output; " + apply,
+		stackApply,
+		stackApply + " --filter a",
+		"terragrunt stack output; " + stackApply,
 		`cd .terragrunt-stack/a; terragrunt apply "$HOME/plans/.terragrunt-stack/a/tfplan.tfplan"`,
 	} {
 		b.shows(b.in("live", 1, script), outdated, "!"+applied)
 	}
 	b.in("live", 0, stackPlan+outDir)
 	b.lockStored("main", first, "unit/terragrunt.hcl", storedCatalog("first", "", "")) // a revert, to a commit that has a copy
-	b.shows(b.in("live", 1, apply), outdated, "!"+applied)
+	b.shows(b.in("live", 1, stackApply), outdated, "!"+applied)
 
 	b.lockStored("main", second, "unit/terragrunt.hcl", storedCatalog("second", hook, ""))
 	b.must(os.RemoveAll(b.path("live/.terragrunt-stack"))) // as in another job
-	b.shows(b.in("live", 0, apply), "<second>", silent)
+	b.shows(b.in("live", 0, stackApply), "<second>", silent)
 }
 
 func TestLeftOutUnitWithAStoredSourceStopsNoSavedPlan(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ plan, apply string }{
-		"a reused directory": {stackPlan + outDir, "terragrunt stack run apply" + outDir},
+		"a reused directory": {stackPlan + outDir, stackApply},
 		"one file":           {"terragrunt run --all -- plan -out=saved", "terragrunt run --all apply saved"},
 	} {
 		t.Run(name, func(t *testing.T) {
