@@ -193,6 +193,30 @@ func TestEditedStoreIsRefusedBesideAHook(t *testing.T) {
 	}
 }
 
+func TestUnwritableCopyIsRepairedAfterItsCure(t *testing.T) {
+	t.Parallel()
+	b := newStoreBed(t)
+	b.pull(storedCatalog("locked", "", ""))
+	b.stack("dev", "main")
+	b.plainIn("dev", "terragrunt stack run apply")
+	b.editInPlace("dev"+unitA, "edited")
+	dir := b.moduleOf("dev" + unitA)
+	b.must(os.Chmod(dir, 0o555))
+	t.Cleanup(func() { _ = os.Chmod(dir, 0o755) })
+	if probe := asUser("touch probe"); runIn(dir, probe) == nil {
+		t.Skip("this user can write to any directory")
+	}
+	b.shows(b.in("dev", 1, stackPlan), "!Moved what differed", "!<edited>")
+	b.must(os.Chmod(dir, 0o755))
+	b.shows(b.in("dev", 0, stackPlan), "No changes", "!<edited>")
+}
+
+func runIn(dir string, line []string) error {
+	cmd := exec.Command(line[0], line[1:]...)
+	cmd.Dir = dir
+	return cmd.Run()
+}
+
 // Only the stamp knows that file, once it is no read-only link and the store has no listing of its commit.
 func TestDataFileOfAFormerDownloadGoesWithoutTheStore(t *testing.T) {
 	t.Parallel()
