@@ -6,9 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -69,6 +72,20 @@ func (c unitCopy) notePlans(isUsersInit bool) error {
 		return c.acceptPlansIn("")
 	}
 	return nil
+}
+
+// refusePlansOfOtherFiles comes before a refill. If a copy without a stamp differs from the package, a saved plan may depend on what
+// differs. A variable file that a hook has added is harmless, because the plan has its values.
+func (c unitCopy) refusePlansOfOtherFiles(old stamp, fresh string) error {
+	if !c.source.isStored() || old.Source != "" || !c.hasVersion() {
+		return nil
+	}
+	difference := c.rules(fresh, nil).Compare(refill.Fingerprint(fresh))
+	difference.Extra = slices.DeleteFunc(difference.Extra, func(name string) bool { return filekind.IsAutoLoaded(filepath.Base(name)) })
+	if len(difference.Names()) == 0 {
+		return nil
+	}
+	return c.acceptPlansIn("")
 }
 
 // checkPlannedCopy returns ErrPlanOutdated if there is a record, and it does not name this copy.

@@ -193,6 +193,29 @@ func TestEditedStoreIsRefusedBesideAHook(t *testing.T) {
 	}
 }
 
+func TestVariablesOfAHookKeepThePlanOfAnUnstampedCopy(t *testing.T) {
+	t.Parallel()
+	b := newStoreBed(t)
+	const hook = "before_hook \"h\" {\ncommands = [\"plan\"]\nexecute = [\"sh\", \"-c\", \"echo >secret.auto.tfvars\"]\n}\n"
+	b.pull(storedCatalog("first", hook, ""))
+	b.stack("live", "main")
+	b.plainIn("live", stackPlan+outDir)
+	b.shows(b.in("live", 0, stackApply), applied, "!"+outdated)
+}
+
+func TestInitOfDependentsKeepsAPlanRefused(t *testing.T) {
+	t.Parallel()
+	b := newStoreBed(t)
+	b.stack("live", "main")
+	b.write("app/terragrunt.hcl", strings.Replace(dependsOn("../live"+unitA), "}", "mock_outputs = { x = 1 }\n}", 1))
+	b.write("app/main.tf", resource)
+	b.pull(storedCatalog("first", "", ""))
+	b.in("live", 0, `terragrunt stack generate; cd .terragrunt-stack/a; terragrunt plan -out "$HOME/saved"`)
+	b.pull(storedCatalog("second", "", ""))
+	b.in("live", 0, "terragrunt stack generate; cd ../app; terragrunt run --all init")
+	b.shows(b.in("live"+unitA, 1, `terragrunt apply "$HOME/saved"`), outdated, "!"+applied)
+}
+
 func TestUnwritableCopyIsRepairedAfterItsCure(t *testing.T) {
 	t.Parallel()
 	b := newStoreBed(t)
@@ -206,7 +229,7 @@ func TestUnwritableCopyIsRepairedAfterItsCure(t *testing.T) {
 	if probe := asUser("touch probe"); runIn(dir, probe) == nil {
 		t.Skip("this user can write to any directory")
 	}
-	b.shows(b.in("dev", 1, stackPlan), "!Moved what differed", "!<edited>")
+	b.shows(b.in("dev", 1, stackPlan), "writable", "!Moved what differed", "!<edited>")
 	b.must(os.Chmod(dir, 0o755))
 	b.shows(b.in("dev", 0, stackPlan), "No changes", "!<edited>")
 }
