@@ -53,7 +53,7 @@ func (c Cache) storedSourceOf(unit terragrunt.Unit) (source, error) {
 	return s, nil
 }
 
-func (c unitCopy) plannedFile() string { return c.beside("last-run") }
+func (c unitCopy) plannedFile() string { return c.beside("planned") }
 
 // acceptPlansIn records the name of a copy. An empty name has each saved plan refused, until the unit is planned again.
 func (c unitCopy) acceptPlansIn(name string) error {
