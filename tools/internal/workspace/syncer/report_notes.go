@@ -77,8 +77,8 @@ func awaitsFirstCommit(ctx context.Context, g gathered) bool {
 	head.IsOffline = true
 	text, _ := head.Read(ctx, g.mirror.name) // there may be no commit, or no such file
 	committed, err := mirrorjson.Parse(text)
-	isFirst := len(text) == 0 || err == nil && len(committed.Items) == 0 && len(g.mirror.file.Items) > 0
-	return isFirst && canCommitLockfile(ctx, g)
+	isAsInstalled := err == nil && len(committed.Items) == 0 && len(g.mirror.file.Items) > 0
+	return (len(text) == 0 || isAsInstalled) && canCommitLockfile(ctx, g)
 }
 
 // isIdleUpgrade reports whether a request for the newest releases has nothing to report. With exact versions, it never has anything.
