@@ -14,7 +14,7 @@ import (
 // Rule: an h1: hash is computed once, from a package that matches its verified checksum, and is then recorded in a hash/ fact. A binding
 // hash/ fact is trusted as long as the package's checksum stays the same and no file disagrees. CheckFull trusts none.
 //
-// The exception is OpenTofu, whose registry lists h1: hashes. Those save the download, but nobody signs them. So if one disagrees with a
+// The exception is OpenTofu, whose registry lists h1: hashes. Those save the download, but they are unsigned. So if one disagrees with a
 // fact or a file, the package decides.
 //
 // For example, the first run downloads widget 1.0.0 for each platform. A later run gives a new directory the same hashes without a

@@ -43,7 +43,7 @@ type Job struct {
 	UntrackedLocks map[string]bool
 	// UsedWithoutEntry has the versions that some directory gets without an entry in a tracked file, as "SOURCE VERSION".
 	UsedWithoutEntry map[string]bool
-	// OnlyFollowsPins says that nobody has asked for these files. They are rewritten only to follow their directories' locked versions, so
+	// OnlyFollowsPins says that these files were not requested. They are rewritten only to follow their directories' locked versions, so
 	// an entry that keeps its version needs no further hashes.
 	OnlyFollowsPins bool
 	// StateEntries are the versions that only a state may still need, by real path and source. A rewrite keeps their entries.

@@ -8,7 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-// Rule: each package of a module gets one row, in the format of a provider's, and so does each call that has failed. Nobody signs modules,
+// Rule: each package of a module gets one row, in the format of a provider's, and so does each call that has failed. Modules are unsigned,
 // so their rows have no signer.
 
 // describeModules adds the rows and warnings of the modules. fetched are the facts of the modules that choosing has downloaded.

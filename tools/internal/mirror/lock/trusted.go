@@ -79,7 +79,7 @@ func bindingFacts(workingTree, committed fact.Facts, hasBase bool) fact.Facts {
 // lost, so that they are binding.
 //
 // A check does not add them, because they would pass for facts of the base. With a base, a binding fact is trusted unless the working tree
-// has another value. The working tree has no value for a lost fact, so that fact would be trusted although nobody has verified it.
+// has another value. The working tree has no value for a lost fact, so that fact would be trusted without being verified.
 func withChoices(facts fact.Facts, job Job) fact.Facts {
 	facts = maps.Clone(facts)
 	if job.Mode == Write {
