@@ -2,9 +2,12 @@ package tgcache
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/process"
@@ -15,7 +18,7 @@ import (
 func withGlobalSettings(environ process.Env, settings [][2]string, scratch string) (process.Env, error) {
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace
 	var text strings.Builder
-	for _, file := range globalSettingsFiles(environ) { // Git skips a missing one
+	for _, file := range slices.DeleteFunc(globalSettingsFiles(environ), isDenied) { // Git skips a missing one
 		fmt.Fprintf(&text, "[include]\n\tpath = \"%s\"\n", quote(filepath.ToSlash(file)))
 	}
 	for _, setting := range settings {
@@ -30,6 +33,16 @@ func withGlobalSettings(environ process.Env, settings [][2]string, scratch strin
 	}
 	file := filepath.Join(dir, "gitconfig")
 	return environ.With("GIT_CONFIG_GLOBAL", file), os.WriteFile(file, []byte(text.String()), 0o600)
+}
+
+// isDenied reports whether the user may not read a file, as in a ~/.config that was created under sudo. Git skips such a global file, but
+// fails if it is included.
+func isDenied(name string) bool {
+	file, err := os.Open(name)
+	if err == nil {
+		_ = file.Close()
+	}
+	return errors.Is(err, fs.ErrPermission)
 }
 
 // globalSettingsFiles returns the user's own, in the order in which Git reads them.
