@@ -38,7 +38,9 @@ func (t template) storedSources() storedSources {
 	_ = fs.WalkDir(os.DirFS(t.files), ".", func(dir string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() {
 			address := fmt.Sprintf("cas::sha1:%x", sha1.Sum([]byte(t.objectName()+dir)))
-			sources[address] = source{pkg: t.pkg, urlHash: locate.Hash(address), queryHash: locate.Hash(""), root: dir, commit: t.objects.Commit}
+			sources[address] = source{
+				pkg: t.pkg, urlHash: locate.Hash(address), queryHashes: []string{locate.Hash("")}, root: dir, commit: t.objects.Commit,
+			}
 		}
 		return nil
 	})
