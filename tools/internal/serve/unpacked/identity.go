@@ -14,7 +14,9 @@ func Identity(path string) (string, error) {
 	files := map[string]string{}
 	err := filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() { // on overlayfs, a directory has no lasting inode number
-			files[fsutil.Relative(path, file)], err = identity(file)
+			var id fsutil.Identity
+			id, err = fsutil.IdentityOf(file)
+			files[fsutil.Relative(path, file)] = id.String()
 		}
 		return err
 	})
