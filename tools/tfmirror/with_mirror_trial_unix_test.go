@@ -106,11 +106,27 @@ func TestInitAdvisesListingAProviderThatOnlyAStateOrAnUnlockedModuleNeeds(t *tes
 	c.write("dev/terraform.tfstate", fmt.Sprintf(`{"version": 4, "resources": [
 		{"mode": "managed", "type": "gadget_pet", "name": "old", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}
 	]}`, sourceNamed("gadget")))
-	c.expectMentions(c.runLocked("dev", "terraform init").output, advice)
+	c.expectMentions(c.runLocked("dev", "terraform init").output, map[string]int{"add this to the list": 1, "To update providers.json": 0})
 
 	c.publishNetWithGadget()
 	c.write("prod/generated.tf", moduletest.Call("net", sourceNamed("net"), "9.0.0")) // Git ignores that file
 	c.expectMentions(c.observe("prod", c.withMirror("terraform", "init")...).output, advice)
+}
+
+func TestAdviceForAProviderThatOnlyTheStateNeedsEndsInAPlan(t *testing.T) {
+	c := newTrial(t, "terraform")
+	c.write("dev/terraform.tfstate", fmt.Sprintf(`{"version": 4, "resources": [
+		{"mode": "managed", "type": "other_pet", "name": "old", "provider": "provider[\"%s\"]", "instances": []}
+	]}`, sourceNamed("other")))
+	_, advice, _ := strings.Cut(c.runLocked("dev", "terraform init").output, "the mirror lacks")
+	steps := strings.Split(advice, "\n")[1:]
+	if len(steps) < 3 || !strings.HasSuffix(steps[2], "bazel run //:providers_lock") {
+		t.Fatalf("want an entry for the list, and then the lock target:\n%s", advice)
+	}
+	c.write("providers.json", strings.Replace(c.read("providers.json"), "[", "["+steps[1]+",", 1))
+	c.lock(0)
+	c.lock(0, "--check", "--base=HEAD")
+	c.passes(c.runLocked("dev", "terraform init; terraform plan"))
 }
 
 func TestInitOfAUnitAdvisesListingAProviderOnlyIfItsSourceIsNotLocked(t *testing.T) {
