@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/serve/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
@@ -97,14 +98,38 @@ func TestTerragruntWaitsIfOnlyTheFactsHaveChanged(t *testing.T) {
 func TestOnlyUrgentCommandsUseTheLastResultIfTheLockFileIsCutOff(t *testing.T) {
 	l, repeat := newBusyLaptop(t)
 	l.must(os.Remove(l.home + "/busy"))
-	l.flags = append(l.flags, "--cut-off")
+	l.flags = append(l.flags, "--unreadable=MODULE.bazel.lock")
 	l.write("MODULE.bazel.lock", "{\n  \"facts\": {")
 	for _, name := range []string{"terraform", "terragrunt"} {
 		repeat(0, name+" force-unlock a")
 		repeat(codeNotRun, name+" plan")
 	}
-	l.write("providers.json", `["acme/other"]`)
-	repeat(codeNotRun, "terragrunt force-unlock a")
+}
+
+func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
+	const conflict = "<<<<<<< ours\n=======\n>>>>>>> theirs\n"
+	for _, files := range [][]string{{"providers.json"}, {"MODULE.bazel.lock"}, {"providers.json", "MODULE.bazel.lock"}} {
+		t.Run(strings.Join(files, " "), func(t *testing.T) {
+			l, repeat := newBusyLaptop(t)
+			l.must(os.Remove(l.home + "/busy"))
+			l.flags = append(l.flags, "--unreadable="+files[0])
+			for _, file := range files {
+				l.write(file, conflict)
+			}
+			for _, name := range []string{"terraform ", "terragrunt "} {
+				for _, command := range []string{"force-unlock a", "output", "state list", "state pull"} {
+					repeat(0, name+command)
+				}
+				repeat(codeNotRun, name+"plan")
+			}
+
+			l.write("unit/terragrunt.hcl", `terraform { source = "git::https://example.com/theirs.git" }`)
+			out := l.shell(repeat(0, "terragrunt output") + "export_variables; cd unit; terragrunt output 2>&1 || true")
+			if isRefused := strings.Contains(out, tgcache.ErrNotInLastResult.Error()); isRefused != (files[0] == "providers.json") {
+				t.Errorf("for a source that the last result lacks, got: %s", out)
+			}
+		})
+	}
 }
 
 func TestHookOfAnUrgentCommandPlansAndWritesOnlyThroughBazel(t *testing.T) {
