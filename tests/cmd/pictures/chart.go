@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// figures are the results for one root module with a committed lock file.
+// figures are the results for one root module without a .terraform.lock.hcl, which is the default.
 type figures struct {
 	processor string
 	groups    []group
@@ -48,9 +48,9 @@ func readFigures(input io.Reader) (figures, error) {
 	}
 	const duration = `(\d+\.\d) s`
 	processor := find("the processor", `on an idle ([^.]+ SHA instructions)`)
-	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+` with a committed`)
-	row := find("the row with a committed lock file",
-		regexp.QuoteMeta(tableHeader)+`[^#]*?\| committed \|`+strings.Repeat(` `+duration+`[^|]*\|`, 6))
+	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+`, or`)
+	row := find("the row without a .terraform.lock.hcl",
+		regexp.QuoteMeta(tableHeader)+`[^#]*?\| One root module \| none \|`+strings.Repeat(` `+duration+`[^|]*\|`, 6))
 	if err != nil {
 		return figures{}, err
 	}
@@ -62,13 +62,11 @@ func readFigures(input io.Reader) (figures, error) {
 		{"Fresh CI job", []bar{
 			{"Terraform, downloading", muted, seconds(download[2]), ", " + download[1] + " requests"},
 			{"Terraform, cached plugins", muted, seconds(row[1]), ""},
-			{"with_mirror, through Bazel", accent, seconds(row[2]), ""},
-			{"with_mirror, thin bundle", accent, seconds(row[3]), ""},
+			{"rules_tf_mirror", accent, seconds(row[2]), ""},
 		}},
-		{"Warm machine, or a new container for the bundle", []bar{
+		{"Warm machine", []bar{
 			{"Terraform, cached plugins", muted, seconds(row[4]), ""},
-			{"with_mirror, through Bazel", accent, seconds(row[5]), ""},
-			{"with_mirror, unpacked bundle", accent, seconds(row[6]), ""},
+			{"rules_tf_mirror", accent, seconds(row[5]), ""},
 		}},
 	}}, nil
 }
@@ -99,7 +97,7 @@ func drawChart(f figures) string {
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, foreground, "Seconds to initialize and plan one root module. Shorter is better.")
 	y += barPitch
-	text(margin, foreground, "It has eleven providers, aws and ten small ones, and a committed .terraform.lock.hcl.")
+	text(margin, foreground, "It has eleven providers, aws and ten small ones, and no .terraform.lock.hcl.")
 	for _, g := range f.groups {
 		y += groupGap + barPitch
 		text(margin, muted, g.title)

@@ -47,10 +47,10 @@ without SHA instructions.
 
 ` + tableHeader + `
 |---|---|---|---|---|---|---|---|
-| One root module | none | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) |
-| | committed | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) |
+| One root module | none | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) |
+| | committed | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) |
 
-The default sends 56 requests, and takes 20.0 s, or 40.0 s with a committed file.
+The default sends 56 requests, and takes 40.0 s, or 50.0 s with a committed file.
 `
 
 func TestBarsHaveOneScale(t *testing.T) {
@@ -70,7 +70,7 @@ func TestBarsHaveOneScale(t *testing.T) {
 	for _, bar := range picture.Shapes[1:] { // after the background
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{400, 100, 125, 50, 80, 20, 40}; !slices.Equal(widths, want) {
+	if want := []int{400, 100, 125, 80, 20}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
 	}
 	for _, want := range []string{">40.0 s, 56 requests<", ">12.5 s<", "A &amp; B without SHA instructions"} {
@@ -81,7 +81,7 @@ func TestBarsHaveOneScale(t *testing.T) {
 }
 
 func TestChartNeedsEveryFigure(t *testing.T) {
-	for _, part := range []string{"SHA", "Warm: plain", "committed", "8.0 s", "56", "40.0 s"} {
+	for _, part := range []string{"SHA", "Warm: plain", "none", "8.0 s", "56", "40.0 s"} {
 		if _, err := draw("chart", strings.NewReader(strings.Replace(benchmarksPage, part, "", 1))); err == nil {
 			t.Errorf("drew a chart from a page without %q", part)
 		}
