@@ -27,8 +27,8 @@ func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Print
 func (f *Fetcher) buildIn(ctx context.Context, lockfileMode string, labels []string, out *printer.Printer) (string, error) {
 	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup}
 	const showCauses = "--ui_event_filters=+debug,+warning" // .bazelrc may hide them, and the user's flags do not reach this command
-	args := []string{"build", "--nobuild", "--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}
-	cmd := runner.Command(ctx, slices.Concat(args, f.BuildFlags, labels)...)
+	args := []string{"--nobuild", "--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}
+	cmd := runner.Command(ctx, "build", slices.Concat(args, f.BuildFlags, labels)...)
 	cmd.ExtraFiles = closedDescriptors()
 	output := &watchedOutput{out: out}
 	cmd.Stdout, cmd.Stderr = output, output
