@@ -164,7 +164,10 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 		return nil, err
 	}
 	bazel.Workspace = filepath.Join(dir, "tree", fsutil.Relative(c.top, c.workspace))
-	bazel.Startup = []string{"--batch", "--output_base=" + filepath.Join(dir, "output")}
+	// With --batch, `ps` would show every variable of the environment. After a signal there is no time for a shutdown, but a server stops
+	// when its output base is deleted. The idle time is for a kill, which deletes nothing.
+	bazel.Startup = []string{"--output_base=" + filepath.Join(dir, "output"), "--max_idle_secs=5"}
+	defer func() { _ = bazel.Command(ctx, "shutdown").Run() }()
 	return bazel.Rules(ctx, patterns)
 }
 
