@@ -62,7 +62,7 @@ func failView(err error, target string) error {
 func (env *environment) printView(flags lockFlags, view *syncer.View, tool provider.Tool) error {
 	switch {
 	case flags.sbom && view.Facts == nil:
-		return usagef("--sbom needs the checksums that Bazel records from 8.5 on. Upgrade Bazel")
+		return usagef("--sbom needs checksums that this Bazel does not record. Upgrade to Bazel 8.6 or later")
 	case flags.sbom && view.IsIncomplete && len(flags.roots) == 0:
 		return usagef("--sbom would omit the directories that are absent or unreadable. Use a full checkout, or select some with --root")
 	case flags.sbom:

@@ -37,8 +37,9 @@ func readLockfile(job Job, report *Report) (factSets, error) {
 			"Restore the file from version control. Or delete it and run `%s`, which discards the recorded checksums and signers",
 			job.Lockfile, fact.RecordCommand())
 	case !known.hasFacts && len(job.DependencyLocks) == 0:
-		return known, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
-			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on %s)", job.Lockfile, hub.LockTarget())
+		return known, fmt.Errorf("%s has no facts, because this Bazel records none.\n"+
+			"Upgrade to Bazel 8.6 or later, or write .terraform.lock.hcl files instead (lock_files = True on %s)",
+			job.Lockfile, hub.LockTarget())
 	case known.hasFacts && file.HasRepositories(job.Extension) && job.Mode != Write:
 		report.differ(job.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
 			"use unverified; only Bazel before 8.5 writes such entries, and "+hub.LockName()+" removes them")

@@ -198,7 +198,7 @@ func TestInvalidJobs(t *testing.T) {
 		"missing":                {"-", nil, "@tf_toolchains//:manifest.json"},
 		"unparsable":             {"{", nil, "MODULE.bazel.lock:1"},
 		"conflict":               {"<<<<<<< HEAD\n" + emptyLock, nil, "merge conflict"},
-		"without facts":          {lockWithoutFacts, nil, "8.5"},
+		"without facts":          {lockWithoutFacts, nil, "8.6"},
 		"base without check":     {"", func(o *lock.Job) { o.Base = "HEAD" }, "--check"},
 		"facts in the manifest":  {"", func(o *lock.Job) { o.Request.Facts = fact.Facts{"a": nil} }, `"facts"`},
 		"wrong policy":           {"", func(o *lock.Job) { o.Request.Policy.Signers = wrongSigners }, "signers"},
