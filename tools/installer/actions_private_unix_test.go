@@ -97,6 +97,46 @@ func TestActionsSaveNoPrivatePackageInPublic(t *testing.T) {
 	}
 }
 
+func TestActionsUploadNoPrivatePackageInPublic(t *testing.T) {
+	const archives = "content_addressable/sha256/"
+	public, private := checksumOf("public Git"), checksumOf("private Git")
+	packages := cachedPackages()
+	f := newForge(t, nil)
+	f.write(f.dir, files{"MODULE.bazel.lock": f.json([]any{packages["public Git"].record, packages["private Git"].record})})
+	f.sh("rm -r full")
+	f.write(f.top+"/full/"+archives, files{public + "/file": "", private + "/file": ""})
+	f.write(f.top, files{"needed": public + " " + private})
+	for isPrivate, want := range map[string]struct {
+		uploaded []string
+		event    string
+	}{
+		"true":  {[]string{public, private}, bundleEvent},
+		"false": {[]string{public}, "bazel run " + onDemand + targetEvent},
+	} {
+		newJob := func() {
+			f.sh("rm -rf .cache events")
+			f.step("choose_cache", "REPOSITORY_IS_PRIVATE="+isPrivate)
+		}
+		newJob()
+		exported := f.step("export_bundle", "INPUT_BUNDLE=full")
+		f.equal("the exporting job lacks an archive", "", exported["lacks-archive"])
+		uploaded := f.sh("cp '" + exported["path"] + "' .; tar -tf bundle.tar | grep '/file$' | cut -d / -f 4 | LC_ALL=C sort")
+		f.equal("uploaded", want.uploaded, strings.Fields(uploaded))
+
+		newJob()
+		input := "INPUT_BUNDLE=" + exported["bundle"]
+		artifact := f.step("name_artifact", input)
+		f.equal("restores no cache", "true", artifact["full"])
+		f.sh("mkdir '" + artifact["path"] + "'; mv bundle.tar '" + artifact["path"] + "'")
+		f.step("unpack_bundle", input, "DOWNLOAD_OUTCOME=success")
+		if want.event != bundleEvent {
+			f.equal("what Bazel need not download", public, f.sh("ls .cache/bazel-downloads/"+archives))
+		}
+		f.step("set_variables")
+		f.equal("events", []string{want.event}, f.take("events"))
+	}
+}
+
 // The repository may have been private when it saved a cache.
 func TestActionsRestoreNoPrivateCacheInPublic(t *testing.T) {
 	f := newForge(t, nil)
