@@ -16,6 +16,7 @@ variables:
     - &build_roots >- # build events would hold the job's tokens
       env -u PLAN_KEY -u REPO_TOKEN bazel run --lockfile_mode=error --script_path=.git/roots @rules_tf_mirror//tf:roots
       --bes_backend= --build_event_binary_file= --build_event_json_file= --build_event_text_file=
+      --experimental_workspace_rules_log_file=/dev/null
     # Terraform exchanges this token for the role in the variable AWS_ROLE_ARN. Later jobs reuse the checkout, so it is kept elsewhere.
     - &write_token |
       if [ -n "$AWS_ROLE_ARN" ]; then

@@ -20,7 +20,7 @@ You need [Bazelisk](https://github.com/bazelbuild/bazelisk) as bazel, and no Go.
 
 %s
 
-The line in .bazelrc turns off Bazel's own log, which would record the credentials in your environment.
+The lines in .bazelrc turn off Bazel's log and the build events of bazel run, which would record the credentials in your environment.
 
 Then create the lock file, and run Terraform in one of your root modules:
 
