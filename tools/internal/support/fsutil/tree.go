@@ -5,6 +5,7 @@ package fsutil
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -98,7 +99,8 @@ func Replace(path string, content io.Reader, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	out, err := os.CreateTemp(filepath.Dir(path), ".tfmirror-*")
+	// A kill leaves this file. With the extension in its name, the pattern *.tfstate* keeps Git from committing the copy of a state.
+	out, err := os.CreateTemp(filepath.Dir(path), fmt.Sprintf(".tfmirror-*%.16s.tmp", filepath.Ext(path)))
 	if err != nil {
 		return err
 	}
