@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -26,6 +25,8 @@ const (
 	destroyMode     = 1
 	refreshOnlyMode = 2
 )
+
+const lockMember = ".terraform.lock.hcl"
 
 // PlanFile is what a plan file tells before its directory is initialized for `show`.
 type PlanFile struct {
@@ -51,10 +52,7 @@ type PlanFile struct {
 
 // ReadPlan reads a plan file. Any other file gives the zero value.
 func ReadPlan(file string) PlanFile {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		return PlanFile{}
-	}
-	archive, err := zip.OpenReader(file)
+	archive, err := openPlan(file)
 	if err != nil {
 		return PlanFile{}
 	}
@@ -62,21 +60,8 @@ func ReadPlan(file string) PlanFile {
 	return readPlan(&archive.Reader)
 }
 
-// ChangesNoResource reports whether a plan file leaves each resource as it is. It is false for a file that cannot be read.
-func ChangesNoResource(file string) bool {
-	archive, err := zip.OpenReader(file)
-	if err != nil {
-		return false
-	}
-	defer archive.Close()
-	message, err := fs.ReadFile(archive, "tfplan")
-	return err == nil && !slices.ContainsFunc(fields(message, resourceChangesField), func(resource []byte) bool {
-		return len(field(field(resource, changeField), actionField)) > 0 // the action that does nothing is zero, and so left out
-	})
-}
-
 func readPlan(archive *zip.Reader) PlanFile {
-	lock, _ := fs.ReadFile(archive, ".terraform.lock.hcl")
+	lock, _ := fs.ReadFile(archive, lockMember)
 	message, _ := fs.ReadFile(archive, "tfplan")
 	plan := PlanFile{
 		Readable:  true,

@@ -85,10 +85,10 @@ func admit(
 // bindPlan sees to it that a plan file writes the root's state. The file embeds its backend, whose local paths are relative to the
 // directory of planning.
 func bindPlan(s *session.Session, line tfcli.CommandLine) (tfcli.CommandLine, error) {
-	switch file := tfcli.ReadPlan(line.File()); {
+	switch {
 	case line.File() == "":
-	case file.Readable:
-		if s.Backend.HasOverride() && !workdir.IsStagedPlan(file) {
+	case tfcli.IsReadablePlan(line.File()):
+		if s.Backend.HasOverride() && !workdir.IsStagedPlan(tfcli.ReadPlan(line.File())) {
 			return line, fmt.Errorf("%w, so applying it would write the state to the wrong place.\n"+
 				"Apply it where it was made, or plan again: bazel run %s -- plan", errForeignPlan, s.Target.Label)
 		}

@@ -97,7 +97,7 @@ func noteArtifacts(s *session.Session, plan string, record savedplan.Record) err
 	switch {
 	case len(s.Artifacts) == 0, !fsutil.IsRegular(fsutil.RealPath(plan)), fsutil.IsWithin(s.Target.Scratch, plan):
 		return nil
-	case tfcli.ReadPlan(plan).Readable:
+	case tfcli.IsReadablePlan(plan):
 		return s.Artifacts.Embed(plan)
 	}
 	note := artifactsNote(s.Target, plan)

@@ -42,7 +42,7 @@ func (p *Planner) check(line tfcli.CommandLine) error {
 	if err := p.checkRepeatable(line); err != nil {
 		return err
 	}
-	if line.Command == "show" && !tfcli.ReadPlan(p.shownFile(line)).Readable {
+	if line.Command == "show" && !tfcli.IsReadablePlan(p.shownFile(line)) {
 		return errors.New("the file is encrypted, or is not a plan")
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,7 +15,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/serve/planmark"
-	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -23,8 +23,8 @@ import (
 var ErrPlanOutdated = errors.New("a module has changed since the plan was saved")
 
 // BeginPlan comes before a plan, since another command may replace a copy meanwhile. finish returns the packages for the plan's mark.
-// It is nil if no copy has been served.
-func (l *Locked) BeginPlan(dataDir string) (finish func() map[string]planmark.Package) {
+// It is nil if no copy has been served. called has the records of the configuration, since the copy of a removed call stays.
+func (l *Locked) BeginPlan(dataDir string, called ...config.Record) (finish func() map[string]planmark.Package) {
 	d := openDirectory(l, dataDir)
 	if maps.DeleteFunc(d.stamps, func(_ string, s stamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
 		return nil
@@ -33,6 +33,12 @@ func (l *Locked) BeginPlan(dataDir string) (finish func() map[string]planmark.Pa
 		packages := map[string]planmark.Package{}
 		for key, s := range d.stamps {
 			packages[key] = planmark.Package{Name: s.revision(), Content: s.Content, Rewritten: d.copyOf(key).Rewritten(s.Files)}
+		}
+		for _, r := range called {
+			if pkg, isServed := packages[r.Key]; isServed {
+				pkg.Version, pkg.Dir = r.Version, filepath.ToSlash(filepath.Join(d.spelled, r.Key))
+				packages[r.Key] = pkg
+			}
 		}
 		return packages
 	}
@@ -87,7 +93,7 @@ func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
 	for _, key := range d.keysOf(plan) {
 		if s := d.stamps[key]; fsutil.Exists(d.packageDir(key)) && !d.isPlanned(plan, key, d.old[key], s.Content) {
 			planned, found := plan.Modules[key].Name, s.revision()
-			if planned == "" || s.Content == "" {
+			if planned == "" || s.Content == "" && plan.Records[key].Source != "" {
 				planned, found = releaseOf(plan.Records[key]), releaseOf(d.old[key])
 			}
 			if s.Content == "" {
@@ -168,14 +174,12 @@ func (d *directory) putBack(plan planmark.Plan) error {
 func (d *directory) checkRewritten(plan planmark.Plan) error {
 	var missing []error
 	for _, key := range d.keysOf(plan) {
-		var wrong refill.Files
 		switch marked, s := plan.Modules[key], d.stamps[key]; marked.Content {
-		case "": // the plan does not say what it has rewritten, but we must not have undone that
-			wrong = d.restoredSince(plan.Saved, key)
+		case "": // the plan does not say what it has rewritten, but we must not have undone that, whichever resource reads it
+			missing = append(missing, plan.CheckRewritten("", d.packageDir(key), d.restoredSince(plan.Saved, key)))
 		case s.Content:
-			wrong = d.copyOf(key).Rewritten(marked.Rewritten)
+			missing = append(missing, plan.CheckRewritten(key, d.packageDir(key), d.copyOf(key).Rewritten(marked.Rewritten)))
 		}
-		missing = append(missing, plan.CheckRewritten(d.packageDir(key), wrong))
 	}
 	return errors.Join(missing...)
 }

@@ -154,7 +154,7 @@ func CheckPlan(top string, plan planmark.Plan) error {
 	case s.Content == planned.Content: // only the package's own files are wrong, since a hook may pack them again, with other bytes
 		originals := maps.Clone(s.Files)
 		maps.DeleteFunc(originals, func(name, _ string) bool { return planned.Rewritten[name] == "" })
-		return plan.CheckRewritten(top, refill.Copy{Dir: top}.Matching(originals))
+		return plan.CheckRewritten("", top, refill.Copy{Dir: top}.Matching(originals))
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 
 // With update_source_with_cas, a generated unit has the source cas::HASH, which stands for a directory of its template's commit. Its copy
 // is filled and stamped like any other. But each commit gets a copy of its own, so no stamp shows that the source has changed since a plan
-// was saved. For a plan without a mark, such as an encrypted one, a file beside the copies therefore names the one in which it may be
+// was saved. For a plan without a mark, such as plain Terragrunt's, a file beside the copies therefore names the one in which it may be
 // applied. Only `plan -out` and the user's own init name another, because Terragrunt also runs init by itself: before `apply FILE`, and to
 // read the outputs of a dependency.
 

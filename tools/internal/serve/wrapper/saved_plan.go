@@ -29,7 +29,7 @@ func (c command) appliedPlan() planmark.Plan {
 // runMarking is run for `plan -out`. If there is anything to mark, the wrapper stays the tool's parent, as it does for a fast plan.
 func runMarking(ctx context.Context, c command, dir directory) (int, error) {
 	source := tgcache.Cache{Tool: c.Tool}.BeginPlan(dir.Copy)
-	modules := dir.locked.BeginPlan(c.environ.Get("TF_DATA_DIR"))
+	modules := dir.locked.BeginPlan(c.environ.Get("TF_DATA_DIR"), dir.config().Records...)
 	c.outlivesTool = source != nil || modules != nil
 	file := fsutil.Absolute(c.dir, c.line.Value("out"))
 	before := digest.Stat(file)
@@ -58,7 +58,7 @@ func followPlan(ctx context.Context, c command, dir directory) (directory, error
 	if dir = dir.withConfigRead(c.options()); err != nil || !dir.followsLock || dir.IsOutside {
 		return dir, err
 	}
-	lock, err := lockfile.ParseDependencyLock(c.planFile(), []byte(tfcli.ReadPlan(c.planFile()).Lock), c.Tool)
+	lock, err := lockfile.ParseDependencyLock(c.planFile(), tfcli.PlanLock(c.planFile()), c.Tool)
 	if err != nil || len(lock.Entries) == 0 || maps.Equal(lock.Versions(), dir.lock.Versions()) {
 		return dir, nil // the tool reports a damaged plan
 	}

@@ -213,24 +213,80 @@ func TestRunnerWithAnOlderDownloadAppliesAnUnmarkedPlan(t *testing.T) {
 	w.wantIn(w.want(0, "apply", "apply", "saved").Stdout, `"net `+newer+`"`)
 }
 
-func TestEncryptedPlanIsLeftAsItIs(t *testing.T) {
+func encryptingCheckout(t *testing.T) *checkout {
 	t.Parallel()
 	w := newCheckout(newBed(t, provider.OpenTofu).withProviders())
 	w.write("encryption.tf", `terraform {
   encryption {
     key_provider "pbkdf2" "k" {
-      passphrase = "made up for this test"
-      iterations = 200000
+      passphrase               = "made up for this test"
+      iterations               = 200000
+      encrypted_metadata_alias = "team"
     }
     method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
     plan { method = method.aes_gcm.m }
   }
 }
 `)
+	return &w
+}
+
+func TestEncryptedPlanIsAppliedOnlyWithItsModules(t *testing.T) {
+	w := encryptingCheckout(t)
+	w.pullBranch("first")
 	w.want(0, "init", "init")
-	if r := w.want(0, "plan", "plan", "-out=saved"); r.Stderr != "" || !strings.Contains(w.read("saved"), "encrypted_data") {
-		t.Errorf("want an encrypted plan and no message, got:\n%s", r.Stderr)
+	w.savePlan("saved")
+	if text := w.read("saved"); !strings.Contains(text, "encrypted_data") || strings.Contains(text, "acme") {
+		t.Errorf("want an encrypted plan that names no source, got:\n%s", text)
 	}
+	w.pullBranch("second")
+	w.want(0, "providers", "providers", "schema", "-json")
+	w.wantIn(w.want(1, "", "apply", "saved").Stderr, served.ErrPlanOutdated.Error())
+	w.barePasses("show", "saved")
+
+	w.pullBranch("first")
+	w.want(0, "apply", "apply", "saved")
+	w.wantRun("first packed")
+}
+
+func TestEncryptedPlanIgnoresTheCopyOfARemovedCall(t *testing.T) {
+	w := encryptingCheckout(t)
+	visit := func(revision string) {
+		w.pullBranch(revision)
+		w.want(0, "init", "init")
+		w.write("main.tf", `resource "terraform_data" "own" {}`)
+	}
+	visit("first")
+	w.want(0, "plan", "plan", "-out=saved")
+	visit("second")
+	w.want(0, "apply", "apply", "saved")
+}
+
+// Its changes are hidden, so a refusal could be false.
+func TestFreshJobAppliesAnEncryptedPlanThatHasPacked(t *testing.T) {
+	w := encryptingCheckout(t)
+	w.pullBranch("first")
+	w.want(0, "init", "init")
+	w.savePlan("saved")
+	w.remove(".terraform")
+	w.want(0, "init", "init")
+	w.want(0, "apply", "apply", "saved")
+}
+
+func TestFreshJobNeedsAPackedFileOnlyForItsReaders(t *testing.T) {
+	w := terraformCheckout(t)
+	w.pullBranch("first")
+	w.want(0, "init", "init")
+	w.want(0, "apply", "apply", "-auto-approve")
+	planElsewhere := func(input string) {
+		w.write("own.tf", `resource "terraform_data" "own" { input = "`+input+`" }`)
+		w.savePlan("saved")
+		w.remove(".terraform")
+		w.want(0, "init", "init")
+	}
+	planElsewhere("${path.root}/.terraform/modules/db/fn.zip")
+	w.wantIn(w.want(1, "", "apply", "saved").Stderr, planmark.ErrFilesMissing.Error(), "fn.zip")
+	planElsewhere("unrelated/fn.zip")
 	w.want(0, "apply", "apply", "saved")
 }
 
