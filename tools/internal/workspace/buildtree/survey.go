@@ -27,9 +27,14 @@ import (
 // does not hold for a workspace with Terragrunt or with our rules, because a unit, a root or a provider can be declared anywhere.
 
 var (
-	// addressingWords occur in our rules and directives, and in any macro that may declare a root.
-	addressingWords = []string{"tf_", "tf:", "module =", "module=", "gazelle:follow"}
+	// addressingWords occur in our directives and loads, and in any macro that may declare a root.
+	addressingWords = []string{"tf:", "module =", "module=", "gazelle:follow"}
 	ourRules        = lazyregexp.New(`tf_(module|root_module|provider)\b`)
+
+	// Other rules begin with tf_ too, such as TensorFlow's tf_cc_test. So that prefix counts only before the names of our rules and
+	// targets, and in a comment, which may be a misspelled directive.
+	ourNames        = lazyregexp.New(`tf_(module|root|provider|requirements|check|glob|data)`)
+	prefixInComment = lazyregexp.New(`#.*tf_`)
 
 	// The survey follows no link, and does not know other names for tf_provider.
 	beyondSurvey = lazyregexp.New(`gazelle:follow|(alias|map)_kind.*\btf_provider\b`)
@@ -37,7 +42,8 @@ var (
 
 // MayAddressUs reports whether the text of a BUILD file may have one of our rules or directives.
 func MayAddressUs(text []byte) bool {
-	return slices.ContainsFunc(addressingWords, func(word string) bool { return bytes.Contains(text, []byte(word)) })
+	has := func(word string) bool { return bytes.Contains(text, []byte(word)) }
+	return slices.ContainsFunc(addressingWords, has) || has("tf_") && (ourNames.Match(text) || prefixInComment.Match(text))
 }
 
 type survey struct {

@@ -73,6 +73,7 @@ func TestSurveyFindsWhatTheWholeWalkFinds(t *testing.T) {
 		"many ignored files": {all, manyIgnored, true},
 		"nested repository":  {all, Files{"src/web/lib/.git/HEAD": "", "src/web/lib/app/main.tf": ""}, true},
 		"only updates":       {all, Files{"src/BUILD.bazel": "# gazelle:generation_mode update_only\n"}, true},
+		"TensorFlow's rules": {all, Files{"src/java/a/BUILD.bazel": `tf_cc_test(name = "a", deps = ["//core:tf_ops"])`}, true},
 		"narrow":             {infra, nil, false},
 		"narrow with a unit": {infra, Files{"infra/unit/terragrunt.hcl": "", "infra/unit/files/a.txt": ""}, true},
 	} {
@@ -94,6 +95,25 @@ func TestSurveyFindsWhatTheWholeWalkFinds(t *testing.T) {
 				expectEqual(t, "owner of "+d.Path, whole.Owner(d.Path).Path, part.Owner(d.Path).Path)
 			}
 		})
+	}
+}
+
+func TestMayAddressUs(t *testing.T) {
+	for kind := range buildtree.Kinds {
+		expectEqual(t, kind, kind != buildtree.GroupKind, buildtree.MayAddressUs([]byte(kind+"()")))
+	}
+	for text, want := range map[string]bool{
+		"tf_cc_test()\ntf_provider()":                     true,
+		"acme_tf_module()":                                true,
+		`deploy(module = "//app")`:                        true,
+		`filegroup(srcs = ["//app:tf_data"])`:             true,
+		`load("@rules_tf_mirror//tf:defs.bzl", "a")`:      true,
+		"# gazelle:tf_terragrunt":                         true,
+		"a()\n# tf_enviroments envs=dev":                  true,
+		"# A test.\ntf_cc_test()":                         false,
+		`load("//tensorflow:tensorflow.bzl", "tf_copts")`: false,
+	} {
+		expectEqual(t, text, want, buildtree.MayAddressUs([]byte(text)))
 	}
 }
 
