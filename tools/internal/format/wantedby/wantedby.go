@@ -137,7 +137,12 @@ func (r Reason) WithoutCalls() Reason {
 }
 
 // Compare orders reasons by their text.
-func Compare(a, b Reason) int { return strings.Compare(a.String(), b.String()) }
+func Compare(a, b Reason) int {
+	if a.Kind == b.Kind && a.Place == b.Place { // one file may have thousands of calls
+		return strings.Compare(a.Detail, b.Detail)
+	}
+	return strings.Compare(a.String(), b.String())
+}
 
 // Distinct returns a sorted copy that has each reason once.
 func Distinct(reasons []Reason) []Reason {

@@ -38,15 +38,17 @@ func findMovedBlocks(in Input, l libraries) movedBlocks {
 			continue
 		}
 		had, has := recorded[t.Dir], ownBlocks(t, in.Now)
+		hadSource := map[string]bool{}
 		for _, block := range had {
+			hadSource[block.source] = true
 			// If the directory has a new call of the package, the block may have been renamed, or moved into a local module.
-			isLost := !slices.Contains(has, block) && !in.Now.hasUnrecordedCall(t, block.source, recorded)
+			isLost := !has[block] && !in.Now.hasUnrecordedCall(t, block.source, recorded)
 			if isLost && (in.Merge == nil || in.Merge.Edited[t.Dir]) {
 				losers[block] = append(losers[block], t)
 			}
 		}
-		for _, block := range has {
-			if !slices.ContainsFunc(had, func(old place) bool { return old.source == block.source }) {
+		for block := range has {
+			if !hadSource[block.source] {
 				winners[block] = append(winners[block], t)
 			}
 		}
@@ -74,14 +76,15 @@ func findMovedBlocks(in Input, l libraries) movedBlocks {
 
 // recordedBlocks returns the package and the address of each call that mirror_json names, by the directory that has its file.
 func (s *State) recordedBlocks() map[string][]place {
-	blocks := map[string][]place{}
+	blocks, isSeen := map[string][]place{}, map[place]bool{}
 	for _, item := range s.MirrorJSON.Items {
 		for _, reason := range item.WantedBy {
 			if item.Module == "" || reason.Kind != wantedby.Required {
 				continue
 			}
 			dir, block := s.Moves.Present(s.directoryOf(reason)), s.blockOf(item.Module, reason.Detail)
-			if !slices.Contains(blocks[dir], block) {
+			if at := (place{dir, block.source, block.site}); !isSeen[at] {
+				isSeen[at] = true
 				blocks[dir] = append(blocks[dir], block)
 			}
 		}
@@ -94,10 +97,11 @@ func (s *State) blockOf(source, address string) place {
 }
 
 // ownBlocks returns the package and the address of each call that a directory's own files lead to.
-func ownBlocks(t *Target, s *State) (blocks []place) {
+func ownBlocks(t *Target, s *State) map[place]bool {
+	blocks := map[place]bool{}
 	for _, call := range t.Config.Calls {
-		if block := s.blockOf(call.Source, call.Address); !strings.Contains(call.Address, ".module.") && !slices.Contains(blocks, block) {
-			blocks = append(blocks, block)
+		if !strings.Contains(call.Address, ".module.") {
+			blocks[s.blockOf(call.Source, call.Address)] = true
 		}
 	}
 	return blocks
