@@ -135,6 +135,11 @@ func (l CommandLine) PlansOrApplies() bool { return l.Plans() || l.Command == "a
 // Applies reports whether the command changes resources, with or without a plan file.
 func (l CommandLine) Applies() bool { return l.Command == "apply" || l.Command == "destroy" }
 
+// RunsScripts reports whether the command may run a module's provisioners, or store what its data sources have run. A plan does neither.
+func (l CommandLine) RunsScripts() bool {
+	return l.Applies() || slices.Contains([]string{"import", "refresh", "test"}, l.Command)
+}
+
 // Destroys reports whether the command plans to destroy.
 func (l CommandLine) Destroys() bool { return l.Command == "destroy" || l.Enabled("destroy") }
 

@@ -16,7 +16,7 @@ func TestStateIsReadBesideARunningApply(t *testing.T) {
 	const output = "output \"word\" { value = \"applied\" }\n"
 	p.write("live/main.tf", output+p.publish("m", map[string]string{"main.tf": counter, "script": "first"}))
 	p.ok("apply", "-auto-approve")
-	lock, err := os.Open("live/.terraform/modules/.tfmirror-applying")
+	lock, err := os.Open("live/.terraform")
 	p.must(err)
 	defer lock.Close()
 	p.must(unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK})) // which counts as another process's
@@ -30,6 +30,18 @@ func TestStateIsReadBesideARunningApply(t *testing.T) {
 	}
 	p.must(lock.Close())
 	p.ok("plan")
+}
+
+func TestApplyFindsTheFilesThatThePlanHasHashed(t *testing.T) {
+	p := withTerraform(t)
+	const hashes = `resource "terraform_data" "image" { input = [for f in fileset(path.module, "**") : filesha1(f)] }
+`
+	backend := "terraform {\n  backend \"local\" { path = \"../live.tfstate\" }\n}\n"
+	p.write("live/main.tf", backend+hashes+p.publish("m", map[string]string{"main.tf": counter, "script": "first"}))
+	saved := t.TempDir() + "/saved"
+	p.ok("plan", "-out="+saved)
+	p.must(os.RemoveAll("live/.terraform")) // as in a second job
+	p.want(0, "2 added", "apply", saved)
 }
 
 // No temporary file fits beside the longest path. Unlike a directory without write permission, that also stops the superuser.

@@ -1,9 +1,8 @@
-// Package inuse keeps the files of a running apply or destroy in place. The tool reads scripts and data files, and starts providers, long
-// after it has begun: perhaps only when the user has approved the plan.
+// Package inuse keeps the files of a running apply, or of a similar command, in place. The tool reads scripts and data files, and starts
+// providers, long after it has begun: perhaps only when the user has approved the plan.
 //
-// The apply has a shared lock on a file beside what it needs. The lock belongs to its process, so it lasts when the wrapper becomes the
-// tool, ends with a kill, and is not passed on to a process that a provisioner leaves behind.
-// Linux before 5.11 is an exception: see EndsAtExec. Where files cannot be locked, nothing is kept.
+// The apply has a shared lock on a directory. A lock file would appear in fileset() between a plan and its apply, and a container would not
+// find one outside the checkout. keeper_unix.go explains which process has the lock. Where directories cannot be locked, nothing is kept.
 package inuse
 
 import (
@@ -11,36 +10,58 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"sync/atomic"
+	"slices"
+	"sync"
 	"time"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// ErrApplying stops a command that would replace the files of a running apply or destroy.
-var ErrApplying = errors.New("a running apply or destroy needs the present files")
+// ErrApplying stops a command that would replace the files of a running command for which tfcli's RunsScripts is true.
+var ErrApplying = errors.New("a running apply, test or similar command needs the present files")
 
-// errExcluded says that another process has an exclusive lock.
-var errExcluded = errors.New("the file is locked")
+// pollInterval is how often a process asks again about a lock or about another process.
+const pollInterval = 50 * time.Millisecond
 
-// Hold makes Check fail in other processes, until this one calls release or ends. It first waits for a replacement that has begun.
-// The file has no other use, because a process loses its lock as soon as it closes any descriptor of that file.
-func Hold(ctx context.Context, file string) (release func()) {
-	if endTurn, err := fsutil.LockDir(ctx, filepath.Dir(file), func() {}); err == nil {
-		defer endTurn()
-	}
-	return awaitShared(ctx, file)
+// Guard stands for some files that are replaced together. The zero value stands for none.
+type Guard struct {
+	Dir  string // has the lock of an apply
+	Turn string // has fsutil.LockDir during a replacement. It must differ from Dir, because the two kinds of lock collide on macOS
 }
 
-// held counts the locks of this process.
-var held atomic.Int32
+// Hold makes Check fail for the guards, and keeps Bazel from deleting the repositories that have the programs. That lasts until release is
+// called or this process ends, even if it has become another program by then. Hold first waits for a replacement that has begun.
+func Hold(ctx context.Context, guards []Guard, programs []string) (release func()) {
+	var dirs, cacheLocks []string
+	for _, g := range guards {
+		if g == (Guard{}) {
+			continue
+		}
+		if endTurn, err := fsutil.LockDir(ctx, g.Turn, func() {}); err == nil {
+			defer endTurn()
+		}
+		dirs = append(dirs, g.Dir)
+	}
+	for _, program := range programs {
+		if lock := cacheLockOf(program); lock != "" && !slices.Contains(cacheLocks, lock) {
+			cacheLocks = append(cacheLocks, lock)
+		}
+	}
+	if len(dirs)+len(cacheLocks) == 0 {
+		return func() {}
+	}
+	return holdShared(ctx, dirs, cacheLocks)
+}
 
-// EndsAtExec reports whether this process has a lock that it would lose by becoming another program.
-func EndsAtExec() bool { return held.Load() > 0 && execDropsLocks() }
+// endOfGrace lets the lock of an apply that has just ended expire. A command waits only once, however many copies it asks about.
+var endOfGrace = sync.OnceValue(func() time.Time { return time.Now().Add(10 * pollInterval) })
 
-// Check returns ErrApplying if another process holds a file. The answer stays true while the caller has fsutil.LockDir on its directory.
-func Check(file string) error {
-	holder, isHeld := holderOf(file)
+// Check returns ErrApplying if the Dir of a Guard is held. The answer stays true while the caller has fsutil.LockDir on its Turn.
+func Check(dir string) error {
+	holder, isHeld := holderOf(dir)
+	for ; isHeld && time.Now().Before(endOfGrace()); holder, isHeld = holderOf(dir) {
+		time.Sleep(pollInterval / 5)
+	}
 	if !isHeld {
 		return nil
 	}
@@ -52,23 +73,8 @@ func Check(file string) error {
 		ErrApplying, process)
 }
 
-// HoldRepositories keeps Bazel from deleting the repositories that have some files. Bazel 9 unpacks repositories into a cache that all
-// checkouts share. An idle server deletes the duplicates there, however recently they were used, unless a command has the cache's lock.
-func HoldRepositories(ctx context.Context, files ...string) (release func()) {
-	releases := map[string]func(){}
-	for _, file := range files {
-		if lock := cacheLockOf(file); lock != "" && releases[lock] == nil {
-			releases[lock] = awaitShared(ctx, lock)
-		}
-	}
-	return func() {
-		for _, release := range releases {
-			release()
-		}
-	}
-}
-
-// cacheLockOf returns CACHE/gc_lock for a file in CACHE/HASH/ENTRY, and "" for any other file.
+// cacheLockOf returns CACHE/gc_lock for a file in CACHE/HASH/ENTRY, and "" for any other file. Bazel 9 unpacks repositories into a cache
+// that all checkouts share. An idle server deletes the duplicates there, however recently they were used, unless a command has this lock.
 func cacheLockOf(file string) string {
 	for dir := fsutil.RealPath(file); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if fsutil.Exists(dir + ".recorded_inputs") {
@@ -76,19 +82,4 @@ func cacheLockOf(file string) string {
 		}
 	}
 	return ""
-}
-
-func awaitShared(ctx context.Context, file string) (release func()) {
-	for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
-		if release, err := tryShared(file); err == nil {
-			held.Add(1)
-			return func() {
-				held.Add(-1)
-				release()
-			}
-		} else if !errors.Is(err, errExcluded) {
-			break
-		}
-	}
-	return func() {}
 }

@@ -1,7 +1,6 @@
 package served
 
 import (
-	"context"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,14 +12,18 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// HoldForApply makes each command fail that would replace one of the directory's copies, until release is called or this process ends.
-func (l *Locked) HoldForApply(ctx context.Context, dataDir string) (release func()) {
+// Guard stands for the directory's copies, if it has any.
+func (l *Locked) Guard(dataDir string) inuse.Guard {
 	modules := fsutil.Absolute(l.place.Dir, modulesDir(dataDir))
 	entries, _ := os.ReadDir(modules)
 	if hasCopies := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !e.Type().IsRegular() }); !hasCopies {
-		return func() {}
+		return inuse.Guard{}
 	}
-	return inuse.Hold(ctx, filepath.Join(modules, applyingFile))
+	return guardOf(modules)
+}
+
+func guardOf(modules string) inuse.Guard {
+	return inuse.Guard{Dir: filepath.Dir(fsutil.RealPath(modules)), Turn: modules}
 }
 
 // checkUnused returns inuse.ErrApplying if the copy of a call must not be replaced yet. A new call has nothing to lose.
@@ -28,7 +31,7 @@ func (d *directory) checkUnused(key string) error {
 	if !fsutil.Exists(d.packageDir(key)) {
 		return nil
 	}
-	if err := inuse.Check(filepath.Join(d.path, applyingFile)); err != nil {
+	if err := inuse.Check(guardOf(d.path).Dir); err != nil {
 		return fmt.Errorf("%s: %w", d.show(d.packageDir(key)), err)
 	}
 	return nil

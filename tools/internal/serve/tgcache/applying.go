@@ -1,20 +1,18 @@
 package tgcache
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/serve/inuse"
 )
 
-// HoldForApply makes each command fail that would replace the remote source in the copy at top, until release is called or this process
-// ends. top may be empty.
-func HoldForApply(ctx context.Context, top string) (release func()) {
+// Guard stands for the remote source in the copy at top, if it has one. top may be empty.
+func Guard(top string) inuse.Guard {
 	if top == "" || !isDownload(top) {
-		return func() {}
+		return inuse.Guard{}
 	}
-	return inuse.Hold(ctx, copyAt(top).applyingFile())
+	return inuse.Guard{Dir: top, Turn: filepath.Dir(top)}
 }
 
 // copyAt returns a copy whose unit and source are unknown.
@@ -22,7 +20,7 @@ func copyAt(top string) unitCopy {
 	return unitCopy{top: top, source: source{urlHash: filepath.Base(top)}}
 }
 
-func (c unitCopy) applyingFile() string { return c.beside(c.source.urlHash + ".applying") }
+func (c unitCopy) applyingFile() string { return c.top }
 
 // checkDownload returns inuse.ErrApplying if Terragrunt may download over the files of a running apply, unless they are refilled first.
 func (c unitCopy) checkDownload(command Command) error {

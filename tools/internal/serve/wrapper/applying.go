@@ -9,10 +9,10 @@ import (
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 )
 
-// holdFiles keeps other commands from replacing what an apply or destroy reads: the unit's source, the modules, and the programs in Bazel's
+// holdFiles keeps other commands from replacing what an apply or a test reads: the unit's source, the modules, and the programs in Bazel's
 // cache. It comes after this command's own replacements.
 func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
-	if !c.line.Applies() {
+	if !c.line.RunsScripts() {
 		return func() {}
 	}
 	programs := []string{c.Program}
@@ -23,12 +23,5 @@ func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
 			programs = append(programs, filepath.Join(version, platform.Name()))
 		}
 	}
-	releasePrograms := inuse.HoldRepositories(ctx, programs...)
-	releaseSource := tgcache.HoldForApply(ctx, dir.Copy)
-	releaseModules := dir.locked.HoldForApply(ctx, c.environ.Get("TF_DATA_DIR"))
-	return func() {
-		releaseModules()
-		releaseSource()
-		releasePrograms()
-	}
+	return inuse.Hold(ctx, []inuse.Guard{tgcache.Guard(dir.Copy), dir.locked.Guard(c.environ.Get("TF_DATA_DIR"))}, programs)
 }

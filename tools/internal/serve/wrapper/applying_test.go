@@ -5,7 +5,6 @@ package wrapper_test
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -24,11 +23,11 @@ const waits = `resource "terraform_data" "waits" {
 }
 `
 
-// startApply returns when the provisioner of waits runs. finish lets the apply end, and checks that it has succeeded.
-func (b *bed) startApply() (finish func()) {
+// start returns when the provisioner of waits runs. finish lets the command end, and checks that it has succeeded.
+func (b *bed) start(args ...string) (finish func()) {
 	b.Helper()
 	b.write("waits.tf", waits)
-	cmd := b.withMirror(string(b.Tool), "apply", "-auto-approve")
+	cmd := b.withMirror(append([]string{string(b.Tool)}, args...)...)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	b.must(cmd.Start())
@@ -57,8 +56,9 @@ func (b *bed) startApply() (finish func()) {
 
 func TestRunningApplyKeepsItsModules(t *testing.T) {
 	w := terraformCheckout(t)
+	w.write("hashes.tf", hashes)
 	w.want(0, "init", "init")
-	finish := w.startApply()
+	finish := w.start("apply", "-auto-approve")
 	w.want(0, "init", "init") // nothing differs yet
 
 	w.pull(newer)
@@ -73,6 +73,7 @@ func TestRunningApplyKeepsItsModules(t *testing.T) {
 	}
 
 	finish()
+	w.remove("hashes.tf")
 	w.plans(newer, newer, 2)
 }
 
@@ -80,7 +81,7 @@ func TestRunningApplyKeepsItsModules(t *testing.T) {
 func TestToolDownloadsNothingOverARunningApply(t *testing.T) {
 	w := terraformCheckout(t)
 	w.want(0, "init", "init")
-	finish := w.startApply()
+	finish := w.start("apply", "-auto-approve")
 	w.write("more.tf", `module "new" { source = "https://files.acme.dev/new.zip" }`)
 	w.wantIn(w.want(1, "", "init", "-upgrade").Stderr, inuse.ErrApplying.Error())
 	finish()
@@ -96,27 +97,40 @@ func TestRunningApplyHasTheLockOfBazelsCache(t *testing.T) {
 		defer lock.Close()
 		return unix.FcntlFlock(lock.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}) == nil
 	}
-	finish := w.startApply()
+	finish := w.start("apply", "-auto-approve")
 	if canCollect() {
 		t.Error("Bazel may delete the provider of a running apply")
 	}
-	if finish(); !canCollect() {
-		t.Error("the lock has outlasted the apply")
+	finish()
+	for deadline := time.Now().Add(30 * time.Second); !canCollect(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the lock has outlasted the apply")
+		}
 	}
 }
 
-// setarch makes the kernel name an old release, on which the lock would end at exec.
-func TestWrapperOutlivesAnApplyOnAnOldKernel(t *testing.T) {
-	if exec.Command("setarch", "--uname-2.6", "true").Run() != nil {
-		t.Skip("the test needs setarch")
-	}
+func TestRunningTestKeepsItsModules(t *testing.T) {
 	w := terraformCheckout(t)
+	w.write("a.tftest.hcl", `run "a" {}`)
 	w.want(0, "init", "init")
-	for command, wantsChild := range map[string]bool{"apply": true, "output": false} {
-		w.before(command, "echo $$ > tool; exit 0")
-		cmd := w.withMirror("setarch", "--uname-2.6", "sh", "-c", "echo $$ > wrapper; exec terraform "+command)
-		if r := w.run(cmd); r.Code != 0 || (w.read("tool") != w.read("wrapper")) != wantsChild {
-			t.Errorf("%s: the wrapper is %q, and the tool %q: %+v", command, w.read("wrapper"), w.read("tool"), r)
-		}
-	}
+	finish := w.start("test")
+	w.pull(newer)
+	w.wantIn(w.want(1, "", "validate").Stderr, inuse.ErrApplying.Error())
+	finish()
+}
+
+// hashes reads what is installed below the root module. The state is there too, so it cannot read everything.
+const hashes = `resource "terraform_data" "image" {
+  input = sha1(join("", [for f in fileset(path.module, ".terraform/**") : filesha1(f)]))
+}
+`
+
+func TestSavedPlanThatHashesItsDirectory(t *testing.T) {
+	w := terraformCheckout(t)
+	w.write("hashes.tf", hashes)
+	w.want(0, "init", "init")
+	w.want(0, "plan", "plan", "-out=saved")
+	w.must(os.RemoveAll(w.path(".terraform"))) // as in a second job
+	w.want(0, "init", "init")
+	w.want(0, "apply", "apply", "saved")
 }

@@ -58,7 +58,8 @@ type Session struct {
 
 	init    *backend.Init
 	modules *install.Modules
-	holds   []func() // each releases files that an apply needs
+
+	releaseFiles func() // nil unless the command holds its files; see package inuse
 
 	hasMoved bool // see backend.ErrMovedDirectory; true until the user has chosen the state again
 }
@@ -131,10 +132,10 @@ func (s *Session) Close() error {
 	if !s.hasMoved {
 		err = neighbors.NoteDirectory(s.Target)
 	}
-	for _, release := range s.holds {
-		release()
+	if s.releaseFiles != nil {
+		s.releaseFiles()
+		s.releaseFiles = nil
 	}
-	s.holds = nil
 	return errors.Join(err, s.modules.AcceptWrites(context.Background()), s.Lease.Release())
 }
 
