@@ -1,5 +1,5 @@
 // Package compat reads what earlier releases have left in .bazel-tf and in states. Up to format generation 2, every root was
-// staged. docs/contributing/formats.md#stored-formats lists the generations.
+// staged. tools/tfmirror/testdata/frozen/README.md lists the generations.
 package compat
 
 import (
