@@ -133,7 +133,16 @@ func TestCopyOfAnEarlierReleaseIsTakenOver(t *testing.T) {
 }
 
 func TestPlanFileIsAppliedOnlyWithItsModules(t *testing.T) {
-	p := withTerraform(t)
+	appliesOnlyWithItsModules(withTerraform(t))
+}
+
+func TestEncryptedPlanFileIsAppliedOnlyWithItsModules(t *testing.T) {
+	p := withTofu(t)
+	p.Setenv("TF_ENCRYPTION", encryptionBody(`"sixteen characters"`))
+	appliesOnlyWithItsModules(p)
+}
+
+func appliesOnlyWithItsModules(p *project) {
 	p.write("live/main.tf", p.publish("m", map[string]string{"main.tf": counter, "script": "first"}))
 	p.ok("plan", "-out=saved")
 	p.publish("m", map[string]string{"main.tf": counter, "script": "second"})
@@ -144,7 +153,7 @@ func TestPlanFileIsAppliedOnlyWithItsModules(t *testing.T) {
 	p.ok("validate")
 	p.mirror.Modules[0] = first
 	if p.want(0, "1 added", "apply", "saved"); fsutil.Load("live/.terraform/modules/m/script") != "first" {
-		t.Error("the plan has run another script")
+		p.Error("the plan has run another script")
 	}
 }
 

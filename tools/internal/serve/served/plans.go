@@ -24,7 +24,7 @@ var ErrPlanOutdated = errors.New("a module has changed since the plan was saved"
 
 // BeginPlan comes before a plan, since another command may replace a copy meanwhile. finish returns the packages for the plan's mark.
 // It is nil if no copy has been served. called has the records of the configuration, since the copy of a removed call stays.
-func (l *Locked) BeginPlan(dataDir string, called ...config.Record) (finish func() map[string]planmark.Package) {
+func (l *Locked) BeginPlan(dataDir string, called []config.Record) (finish func() map[string]planmark.Package) {
 	d := openDirectory(l, dataDir)
 	if maps.DeleteFunc(d.stamps, func(_ string, s stamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
 		return nil
