@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bazelbuild/buildtools/build"
 
@@ -167,8 +168,16 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 	// With --batch, `ps` would show every variable of the environment. After a signal there is no time for a shutdown, but a server stops
 	// when its output base is deleted. The idle time is for a kill, which deletes nothing.
 	bazel.Startup = []string{"--output_base=" + filepath.Join(dir, "output"), "--max_idle_secs=5"}
-	defer func() { _ = bazel.Command(ctx, "shutdown").Run() }()
+	defer shutDown(ctx, bazel)
 	return bazel.Rules(ctx, patterns)
+}
+
+// shutDown stops a temporary server. In a container without an init process, the stopped server stays a zombie, for which Bazel's client
+// would wait more than a minute.
+func shutDown(ctx context.Context, bazel graph.Bazel) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	_ = bazel.Command(ctx, "shutdown").Run()
 }
 
 func removeReadOnly(dir string) error {
