@@ -6,7 +6,9 @@ inputs:
     description: The branch whose locked versions have already been checked.
     default: ${{ github.event.repository.default_branch }}
   bundle:
-    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has all archives, and is much larger.
+    description: >-
+      Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has the archives, and is much larger.
+      In a public repository, it omits those that may be private.
     default: "false"
   bundle-retention-days:
     description: How many days GitHub keeps the bundle.
