@@ -10,13 +10,17 @@ import (
 
 // Package is an unpacked package. The parent of its directory is scratch space, which the caller removes.
 type Package struct {
-	Dir      string
-	Files    Files
-	IsShared bool // its files are copied instead of moved, so it can fill another copy
+	Dir        string
+	Files      Files
+	Executable []string // the sorted names of those files that their owner may run
+	IsShared   bool     // its files are copied instead of moved, so it can fill another copy
 }
 
 // Unpacked hashes the package in a directory.
-func Unpacked(dir string) Package { return Package{Dir: dir, Files: Fingerprint(dir)} }
+func Unpacked(dir string) Package {
+	files := Fingerprint(dir)
+	return Package{Dir: dir, Files: files, Executable: executablesIn(dir, files)}
+}
 
 // put creates a file or directory of a copy by one rename, so a kill leaves no partial file there.
 func (p Package) put(from, to string) error {

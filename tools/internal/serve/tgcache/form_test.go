@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -117,5 +119,32 @@ func TestEarlierCopyKeepsWhatASavedPlanHasPacked(t *testing.T) {
 	for _, line := range []string{"init", "validate", "run --all --out-dir plans apply", "apply saved"} {
 		b.must(b.try(cache, "app", line))
 		b.expect(top, registry.Files{"fn.zip": "built"})
+	}
+}
+
+// The artifact of a CI job loses the modes of its files, and perhaps their times.
+func TestScriptBecomesExecutableAgain(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("files have no executable bit")
+	}
+	for _, losesTimes := range []bool{false, true} {
+		b := newBed(t)
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": "", "net/run.sh*": "locked", "net/own.sh*": "locked"})
+		b.unit("app", gitSource)
+		b.write("app/own.sh", "the unit's")
+		b.fill("app")
+		top := b.copyOf("app")
+		b.write(top+"/net/run.sh", "locked")
+		b.write(top+"/net/own.sh", "the unit's")
+		if losesTimes {
+			b.must(os.Chtimes(top+versionFile, time.Time{}, time.Now().Add(time.Hour)))
+		}
+		b.fill("app")
+		for name, want := range map[string]bool{"main.tf": false, "run.sh": true, "own.sh": false} {
+			info, err := os.Stat(top + "/net/" + name)
+			if b.must(err); (info.Mode()&0o100 != 0) != want {
+				t.Errorf("loses times: %v: %s has the mode %v", losesTimes, name, info.Mode())
+			}
+		}
 	}
 }
