@@ -70,15 +70,17 @@ func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing,
 
 // Compare compares the copy with a package, apart from its own files.
 func (c Copy) Compare(files Files) (d Difference) {
-	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(files)), c.isOwn) {
-		switch fingerprintOf(c.path(name)) {
+	c.fingerprints(files, c.isOwn, func(name, found string, _ bool) {
+		switch found {
 		case files[name]:
 		case "":
 			d.Missing = append(d.Missing, name)
 		default:
 			d.Edited = append(d.Edited, name)
 		}
-	}
+	})
+	slices.Sort(d.Edited)
+	slices.Sort(d.Missing)
 	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.Dir), c.isOwn) {
 		if files[name] == "" && c.IsConfiguration(name) {
 			d.Extra = append(d.Extra, name)

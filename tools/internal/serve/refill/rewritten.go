@@ -11,17 +11,12 @@ import (
 // Rewritten returns the data files of a package that the copy has with other content.
 func (c Copy) Rewritten(files Files) Files {
 	rewritten := Files{}
-	for name, content := range files {
-		if c.IsConfiguration(name) || c.isOwn(name) {
-			continue
-		}
-		if info, err := os.Lstat(c.path(name)); err != nil || !info.Mode().IsRegular() {
-			continue
-		}
-		if found := fingerprintOf(c.path(name)); found != content {
+	isNoData := func(name string) bool { return c.IsConfiguration(name) || c.isOwn(name) }
+	c.fingerprints(files, isNoData, func(name, found string, isRegular bool) {
+		if isRegular && found != files[name] {
 			rewritten[name] = found
 		}
-	}
+	})
 	return rewritten
 }
 

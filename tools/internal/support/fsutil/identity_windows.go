@@ -3,6 +3,7 @@ package fsutil
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -17,6 +18,14 @@ func IdentityOf(file string) (Identity, error) {
 	}
 	created := info.Sys().(*syscall.Win32FileAttributeData).CreationTime.Nanoseconds()
 	return Identity{Size: info.Size(), Modified: info.ModTime().UnixNano(), Changed: created, IsRegular: info.Mode().IsRegular()}, nil
+}
+
+// IdentityIn is IdentityOf for a file of an open directory. It fails for a nil one.
+func IdentityIn(dir *os.File, name string) (Identity, error) {
+	if dir == nil {
+		return Identity{}, os.ErrInvalid
+	}
+	return IdentityOf(filepath.Join(dir.Name(), name))
 }
 
 func (id Identity) String() string { return fmt.Sprint(id.Size, id.Changed, id.Modified) }
