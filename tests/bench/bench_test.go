@@ -9,6 +9,7 @@ package bench
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,6 +22,16 @@ import (
 	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tests/harness/testtools"
 )
+
+var onlySmallest = flag.Bool("smallest", false, "run each benchmark with only the smallest of its sizes")
+
+// sizes returns those that a benchmark is to measure.
+func sizes(ascending ...int) []int {
+	if *onlySmallest {
+		return ascending[:1]
+	}
+	return ascending
+}
 
 const (
 	providers   = 11
@@ -199,7 +210,7 @@ func BenchmarkMainJob(b *testing.B) {
 
 // BenchmarkGrowth shows that ten times as many providers cost ten times as much, and no more.
 func BenchmarkGrowth(b *testing.B) {
-	for _, n := range []int{10, 100, 1000} {
+	for _, n := range sizes(10, 100, 1000) {
 		j := newJob(b, n, append(platforms, registry.Platforms("windows_amd64")...))
 		for _, c := range commands[:3] {
 			j.measure(b, fmt.Sprintf("%d/%s", n, c.name), j.helper, c.args)

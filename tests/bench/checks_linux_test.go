@@ -80,7 +80,7 @@ func BenchmarkAWS(b *testing.B) {
 // BenchmarkAnalysis loads and analyzes new modules with three checks each, in a server that has fetched all repositories.
 func BenchmarkAnalysis(b *testing.B) {
 	m := newMonorepo(b, "aws", "testdata/aws/main.tf") // the provider is never started
-	for _, count := range []int{1, 100, 1000} {
+	for _, count := range sizes(1, 100, 1000) {
 		dir := fmt.Sprint("size", count)
 		m.addModules(dir, count)
 		if elapsed := m.bazel("build", "--nobuild", "//"+dir+"/...").Elapsed; count > 1 {

@@ -52,7 +52,7 @@ func environmentsWorkspace(b *testing.B, stacks, environments int) string {
 func BenchmarkEnvironments(b *testing.B) {
 	const roots = 1000
 	helper := testtools.Helper(b)
-	for _, environments := range []int{1, 4} {
+	for _, environments := range sizes(1, 4) {
 		b.Run(fmt.Sprintf("%dx%d", roots/environments, environments), func(b *testing.B) {
 			for range b.N {
 				dir := environmentsWorkspace(b, roots/environments, environments)

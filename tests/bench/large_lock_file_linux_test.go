@@ -33,7 +33,7 @@ func otherExtension(megabytes int) string {
 //
 //	go test -run '^$' -bench LargeLockFile -benchtime 5x ./tests/bench
 func BenchmarkLargeLockFile(b *testing.B) {
-	for _, megabytes := range []int{0, 5} {
+	for _, megabytes := range sizes(0, 5) {
 		b.Run(fmt.Sprint(megabytes, "MB"), func(b *testing.B) {
 			j := upgradeJob(b, 50, lockPattern, "d%d")
 			text, err := os.ReadFile(filepath.Join(j.dir, "MODULE.bazel.lock"))

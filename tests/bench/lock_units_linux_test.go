@@ -60,7 +60,7 @@ func (j *job) lockUnits(b *testing.B) {
 //
 //	go test -run '^$' -bench LockUnits -benchtime 3x ./tests/bench
 func BenchmarkLockUnits(b *testing.B) {
-	for _, units := range []int{30, 300, 3000} {
+	for _, units := range sizes(30, 300, 3000) {
 		b.Run(fmt.Sprint(units), func(b *testing.B) {
 			j := lockedUnitsJob(b, units)
 			var cpu time.Duration

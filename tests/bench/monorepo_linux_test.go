@@ -16,7 +16,7 @@ import (
 //
 //	go test -run '^$' -bench UnrelatedFiles -benchtime 3x ./tests/bench
 func BenchmarkUnrelatedFiles(b *testing.B) {
-	for _, files := range []int{0, 200_000} {
+	for _, files := range sizes(0, 200_000) {
 		j := patternJob(b, 100)
 		j.commitUnrelated(b, files)
 		narrow := lock + " --gather providers.json --requirement shared/..."
@@ -53,7 +53,7 @@ func (j *job) commitUnrelated(b *testing.B, files int) {
 //	go test -run '^$' -bench NestedMerge -benchtime 3x ./tests/bench
 func BenchmarkNestedMerge(b *testing.B) {
 	const call = "module \"m\" {\n  source  = \"acme/level%d/aws\"\n  version = \"~> 1.0\"\n}\n"
-	for _, depth := range []int{3, 30} {
+	for _, depth := range sizes(3, 30) {
 		j := patternJob(b, 0)
 		publish := func(version string) {
 			for level := range depth {

@@ -148,7 +148,7 @@ func BenchmarkPattern(b *testing.B) {
 		b.Skip("GNU time is not on PATH")
 	}
 	usage := filepath.Join(b.TempDir(), "usage")
-	for _, directories := range []int{100, 1000} {
+	for _, directories := range sizes(100, 1000) {
 		j := patternJob(b, directories)
 		for _, step := range patternSteps {
 			b.Run(fmt.Sprint(step.name, "/", directories), func(b *testing.B) {

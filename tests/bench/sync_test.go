@@ -58,7 +58,7 @@ func syncWorkspace(b *testing.B, modules int) string {
 //	go test -run '^$' -bench Sync -benchtime 1x ./tests/bench
 func BenchmarkSync(b *testing.B) {
 	helper := testtools.Helper(b)
-	for _, modules := range []int{1000, 10000} {
+	for _, modules := range sizes(1000, 10000) {
 		b.Run(fmt.Sprint(modules), func(b *testing.B) {
 			for range b.N {
 				b.StopTimer()

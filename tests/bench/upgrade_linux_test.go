@@ -83,6 +83,9 @@ func BenchmarkUpgrade(b *testing.B) {
 		name, args  string
 		directories int
 	}{{"1000/tfmirror", lockPattern, 1000}, {"100/tfmirror_lock_files", withLockFiles, 100}, {"100/tfmirror", lockPattern, 100}} {
+		if *onlySmallest && c.directories > 100 {
+			continue
+		}
 		b.Run(c.name, func(b *testing.B) {
 			j := upgradeJob(b, c.directories, c.args, "d%d")
 			j.measureUpgrade(b, func() []*exec.Cmd { return []*exec.Cmd{j.command(b, j.helper, c.args+" --upgrade=acme/p000")} })

@@ -6,7 +6,7 @@ import "testing"
 //
 //	go test -run '^$' -bench Views -benchtime 3x ./tests/bench
 func BenchmarkViews(b *testing.B) {
-	j := upgradeJob(b, 1000, lockPattern)
+	j := upgradeJob(b, 1000, lockPattern, "d%d")
 	for _, view := range []string{"tree", "why=p000", "sbom"} {
 		b.Run(view, func(b *testing.B) {
 			var seconds float64
