@@ -1,6 +1,8 @@
 package main
 
 import (
+	"maps"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -71,6 +73,20 @@ func TestFrozenRecordAndStacks(t *testing.T) {
 	}
 	expectVersions()
 	w.expectSame("has the record", true, len(w.decisions()) > 0)
+	stored, facts := w.stored(), w.facts()
+	w.lock(0, "--check")
+	w.expectChanges(w.gate(0, "--json"))
+	w.expectSame("files after the checks", stored, w.stored())
+
+	w.warmCache()
+	w.expectChanges(w.lock(0, "--json"))
+	w.expectChanges(w.gate(0, "--json"))
+	w.expectSame("requests", 0, len(w.reg.Requests()))
+	delete(facts, "stack/"+devStack)
+	delete(facts, "stack/"+prodStack)
+	w.expectSame("only the stacks' facts have gone", true, maps.EqualFunc(facts, w.facts(), fact.Same))
+	w.expectSame("providers.json", stored["providers.json"], w.read("providers.json"))
+	w.commit()
 	w.expectNothingToLock()
 
 	w.release("5.0.0", nil)
@@ -78,4 +94,32 @@ func TestFrozenRecordAndStacks(t *testing.T) {
 	w.editFacts(func(facts fact.Facts) { clear(facts) })
 	w.lock(0)
 	expectVersions()
+}
+
+// The topic branch was locked by generation 18, which renews the digest in a stack's fact after each edit.
+func TestFrozenStackFactsInAMerge(t *testing.T) {
+	for _, sides := range [][2]string{{"topic", "main"}, {"main", "topic"}} {
+		t.Run("into "+sides[0], func(t *testing.T) {
+			w := newCatalogTeam(t)
+			w.fillFrozenCatalog()
+			w.thaw("generation_18")
+			w.diverge(func() { w.lock(0, "--upgrade", inProd, "--like=//live/dev/...") }, func() {
+				w.write(devStack, w.read(devStack)+"# edited\n")
+				w.editFacts(func(facts fact.Facts) {
+					key := "stack/" + devStack
+					facts[key] = regexp.MustCompile(`[0-9a-f]{64}`).ReplaceAll(facts[key], []byte(strings.Repeat("1", 64)))
+				})
+				w.gate(0)
+			})
+			w.git("checkout", sides[0])
+			w.conflict("merge", sides[1])
+			w.take("--ours", bazelLock)
+			w.relock()
+			w.commit()
+			w.lock(0, "--check", "--base=refs/heads/"+sides[1])
+			w.expectMentions(w.read(bazelLock), map[string]int{`"stack/`: 0})
+			w.expectStack(devStack, "", "4.0.0")
+			w.expectStack(prodStack, "", "4.0.0")
+		})
+	}
 }

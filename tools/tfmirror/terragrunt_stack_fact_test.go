@@ -13,27 +13,6 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-func TestCheckRefusesAStackFactForALaterState(t *testing.T) {
-	w := newCatalogTeam(t)
-	w.use(prodStack, "unit", "units/net?ref=v2.0.0", "v2.0.0")
-	w.lockAndCommit()
-	locked, now := w.stored(), w.read(prodStack)
-	w.write(prodStack, now+"# later\n")
-	w.forgeStack(prodStack, `"unit":`, `"own":[{"name":"x.tf","requires":["0 uses widget < 2.0"]}],"unit":`)
-	w.write(prodStack, now)
-	w.gate(codeDifference)
-	w.lock(0)
-	w.expectSame("files", locked, w.stored())
-
-	w.editFacts(func(facts fact.Facts) {
-		facts[fact.StackKey("live/later/terragrunt.stack.hcl")] = facts[fact.StackKey(prodStack)]
-	})
-	w.gate(codeDifference)
-	w.lock(0)
-	w.expectSame("files without the fact of an absent stack", locked, w.stored())
-	w.gate(0)
-}
-
 func TestReasonsHaveNoWordsOfATemplate(t *testing.T) {
 	w := newCatalogTeam(t)
 	w.lockAndCommit()
@@ -58,7 +37,7 @@ func TestReasonsHaveNoWordsOfATemplate(t *testing.T) {
 	w.expectMentions(all+fsutil.Load(summary)+w.read(bazelLock), map[string]int{"private": 0})
 }
 
-func TestStackWithInputsForALocalModuleSendsNoRequest(t *testing.T) {
+func TestInputOfARemoteTemplateDecidesACallOfALocalModule(t *testing.T) {
 	w := newCatalogTeam(t)
 	w.write("modules/app/main.tf", needs("widget", ">= 1.0")+
 		"variable \"ref\" {}\nmodule \"inner\" {\nsource = \"../inner\"\nref = var.ref\n}\n")
@@ -67,25 +46,11 @@ func TestStackWithInputsForALocalModuleSendsNoRequest(t *testing.T) {
 	w.catalog.Tag("v3.0.0", w.push("< 2.0", registry.Files{"u/terragrunt.hcl": unit}))
 	w.write(prodStack, remoteBlock("unit", "a", "u?ref=v3.0.0"))
 	w.lockAndCommit()
-	w.expectSame("requests", 0, w.catalogRequests(func() { w.lock(0); w.gate(0) }))
 
 	// The stack's own files stay the same, but its input decides a call.
 	w.write("modules/inner/net.tf", moduletest.Call("net", catalogRepository+"//modules/net?ref=${var.ref}", ""))
 	w.lock(0)
 	w.expectMentions(w.read("providers.json"), map[string]int{"modules/net?ref=v1.0.0": 1})
-	w.expectSame("the stack has a fact", false, w.facts()[fact.StackKey(prodStack)] != nil)
-}
-
-func TestCheckNamesAStackThatItHasToDownload(t *testing.T) {
-	w := newCatalogTeam(t)
-	w.use(prodStack, "unit", "units/net?ref=v2.0.0", "v2.0.0")
-	w.lockAndCommit()
-	w.write("live/root.hcl", w.read("live/root.hcl")+"# comment\n")
-	w.expectMentions(w.gate(0), map[string]int{prodStack: 1})
-	w.lock(0)
-	w.expectMentions(w.gate(0), map[string]int{prodStack: 0})
-	w.commit()
-	w.expectSame("requests", 0, w.catalogRequests(func() { w.gate(0) }))
 }
 
 func TestConversionKeepsAnAnnotatedTagThatHasMoved(t *testing.T) {
@@ -104,7 +69,7 @@ func TestConversionKeepsAnAnnotatedTagThatHasMoved(t *testing.T) {
 	earlier, err := module.ReadGitObjects(filepath.Join(archives, objects.Package.SHA256), objects)
 	w.must(err)
 	earlier.Files, calls.Template = map[string]string{"terragrunt.hcl": text}, earlier
-	w.editFacts(func(facts fact.Facts) { facts.Set(key, calls); delete(facts, fact.StackKey(prodStack)) })
+	w.editFacts(func(facts fact.Facts) { facts.Set(key, calls) })
 	w.commit()
 
 	w.catalog.TagAnnotated("v3.0.0", w.push(">= 1.1", nil))

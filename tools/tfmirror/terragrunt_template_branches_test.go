@@ -75,11 +75,11 @@ func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
 	w.gate(0)
 	w.commit()
 
-	requests := len(w.reg.Requests())
+	w.warmCache()
 	w.gate(0)
 	w.lock(0)
 	w.lock(0, "--tree")
-	w.expectSame("requests", requests, len(w.reg.Requests()))
+	w.expectSame("requests", 0, len(w.reg.Requests()))
 
 	w.release("5.0.0", nil)
 	w.write(devStack, remoteBlock("unit", "new", "units/net?ref=main")+branchBlocks)
@@ -217,6 +217,7 @@ func TestManyUnitsOfACatalogCostNoMoreRequests(t *testing.T) {
 			requests[units][0] = count(w.lock)
 			w.catalog.Commit(files)
 			requests[units][1] = count(w.lock, upgradeCatalog, inDev)
+			w.warmCache()
 			w.expectSame("requests of the check", 0, count(w.gate))
 		})
 	}

@@ -1,36 +1,37 @@
 package main
 
 import (
-	"encoding/json"
 	"net/http"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/terragrunt"
-	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// forgeStack edits the fact of a stack file, and gives it the right digest, as anyone can who has read tgunits.
-func (w *catalogTeam) forgeStack(file, old, now string) {
-	w.editFacts(func(facts fact.Facts) {
-		var s fact.Stack
-		w.must(json.Unmarshal([]byte(strings.ReplaceAll(string(facts[fact.StackKey(file)]), old, now)), &s))
-		s.Digest = ""
-		parts := []any{1, provider.Terraform, file, s}
-		for _, name := range s.Reads {
-			parts = append(parts, terragrunt.NewEvaluator(w.dir, nil).Fingerprint(name))
+// warmCache puts the packages of the locked templates into a repository cache, as a run of Terragrunt does, and forgets all requests.
+func (w *catalogTeam) warmCache() {
+	archives, cache, request := w.TempDir(), w.TempDir(), w.evaluate()
+	request.Facts = w.facts()
+	isFetched := map[string]bool{}
+	for key := range request.Facts {
+		name, file, _ := fact.CutModuleCallsKey(key)
+		if path.Ext(file) != ".hcl" || isFetched[name] {
+			continue
 		}
-		for _, d := range s.Directories {
-			parts = append(parts, module.KnownVersion(facts, provider.Terraform, d.Template, "").Template.Digest)
-		}
-		s.Digest = fact.Digest(parts)
-		facts.Set(fact.StackKey(file), s)
-	})
+		isFetched[name] = true
+		w.helper(0, request, "module", "--request=-", "--archives", archives, "--fetch", name)
+	}
+	for _, sum := range fsutil.ListFiles(archives) {
+		text := fsutil.Load(filepath.Join(archives, sum))
+		w.must(fsutil.Write(filepath.Join(cache, "content_addressable/sha256", sum, "file"), []byte(text), 0o644))
+	}
+	w.write(".bazelrc", "try-import %workspace%/user.rc\n")
+	w.write("user.rc", "common --repository_cache="+filepath.ToSlash(cache)+"\n")
+	w.reg.Reset()
 }
 
 func (w *catalogTeam) catalogRequests(steps func()) int {
@@ -63,10 +64,10 @@ func TestNoOutputHasTheWordsOfATemplate(t *testing.T) {
 	w.expectMentions(all, map[string]int{"private": 0, "example.com": 0, "commit_object": 0, "tag_object": 0, `"git_objects"`: 1})
 
 	locked, tree := w.stored(), w.lock(0, "--tree", "--json")
+	w.warmCache()
 	w.expectSame("requests of an unchanged lock and check", 0, w.catalogRequests(func() { w.lock(0); w.gate(0) }))
 	w.expectSame("files", locked, w.stored())
-	w.editFacts(func(facts fact.Facts) { delete(facts, fact.StackKey(prodStack)) })
-	w.expectSame("the tree from the package", tree, w.lock(0, "--tree", "--json"))
+	w.expectSame("the tree from the cache", tree, w.lock(0, "--tree", "--json"))
 }
 
 func TestEditedStackNeedsItsPackageAndPassesTheCheck(t *testing.T) {
@@ -74,33 +75,21 @@ func TestEditedStackNeedsItsPackageAndPassesTheCheck(t *testing.T) {
 	w.use(prodStack, "stack", "stacks/env?ref=v1.0.0", "v1.0.0")
 	w.root("other", "widget", ">= 1.0")
 	w.lockAndCommit()
-	w.write("live/unread.hcl", "")
-	w.write("live/root.hcl", strings.ReplaceAll(w.read("live/root.hcl"), "\n", "\r\n"))
-	w.expectSame("requests after other edits", 0, w.catalogRequests(func() { w.gate(0) }))
+	locked := w.stored()
 
 	w.replace(prodStack, "values = {", "values = { size = 2,")
 	w.expectSame("the check has read the package", true, w.catalogRequests(func() { w.gate(0) }) > 0)
-	locked := w.stored()
 	w.reg.Host("git.acme.test").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
 	w.lock(codeNetwork)
 	w.expectSame("files after an outage", locked, w.stored())
 
-	archives, name := t.TempDir(), catalogRepository+"?ref=v1.0.0"
-	p, _, err := w.facts().ModulePackage(name)
-	w.must(err)
-	request := w.evaluate()
-	request.Facts = w.facts()
-	w.helper(0, request, "module", "--request=-", "--archives", archives, "--fetch", name)
-	cache := t.TempDir()
-	w.must(fsutil.Write(filepath.Join(cache, "content_addressable/sha256", p.SHA256, "file"),
-		[]byte(fsutil.Load(filepath.Join(archives, p.SHA256))), 0o644))
-	w.write(".bazelrc", "try-import %workspace%/user.rc\n")
-	w.write("user.rc", "common --repository_cache="+filepath.ToSlash(cache)+"\n")
+	w.warmCache()
 	w.expectSame("requests with the repository cache", 0, w.catalogRequests(func() { w.gate(0); w.lock(0) }))
+	w.expectSame("files after an edit of a value", locked, w.stored())
 	w.expectUnit(nestedUnit, "< 2.0", "1.0.0")
 }
 
-func TestNearerIncludeOutdatesTheFactOfAStack(t *testing.T) {
+func TestNearerIncludeChangesWhatARemoteUnitRequires(t *testing.T) {
 	w := newCatalogTeam(t)
 	w.use(prodStack, "unit", "units/net?ref=v2.0.0", "v2.0.0")
 	w.lockAndCommit()
@@ -123,4 +112,38 @@ func TestUpgradeReplacesATemplateThatIsGone(t *testing.T) {
 	w.commit()
 	w.relock(upgradeCatalog)
 	w.expectStack(prodStack, "", "3.0.0")
+}
+
+func TestCheckDownloadsTheTemplatesOfItsBase(t *testing.T) {
+	w := newBranchCatalogTeam(t)
+	w.release("4.0.0", nil)
+	w.lock(0, upgradeCatalog)
+	cold := w.gate(0, "--json")
+	w.git("stash")
+	w.warmCache()
+	w.git("stash", "pop")
+	w.expectSame("the report without a cache", w.gate(0, "--json"), cold)
+}
+
+func TestMissingFileOfTheCheckoutIsNamed(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.catalog.Tag("v3.0.0", w.push("< 2.0", registry.Files{
+		"a/terragrunt.hcl": deploys(`${file("${get_repo_root()}/sources/a.txt")}`),
+		"b/terragrunt.hcl": deploys(`${file(find_in_parent_folders("b.txt"))}`),
+		"c/terragrunt.hcl": deploys(`${file("private.txt")}`),
+	}))
+	w.write(prodStack, remoteBlock("unit", "a", "a?ref=v3.0.0")+remoteBlock("unit", "b", "b?ref=v3.0.0")+
+		remoteBlock("unit", "c", "c?ref=v3.0.0"))
+	w.expectMentions(w.lock(0), map[string]int{"sources/a.txt": 1, "b.txt": 1, "private": 0})
+}
+
+func TestUnavailableCatalogStopsNoOtherDirectory(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.use(prodStack, "unit", "units/net?ref=v1.0.0", "v1.0.0")
+	w.lockAndCommit()
+	w.root("other", "widget", ">= 2.0")
+	w.reg.Host("git.acme.test").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork)
+	w.gate(0)
+	w.expectUnit(prodUnit, "< 2.0", "1.0.0")
 }

@@ -30,7 +30,7 @@ def _announce(missing, recorded, kind):
         print("\n".join(texts))  # buildifier: disable=print
 
 def _kind(key):
-    """What a fact is about, by the name of the request's member for such entries. Only the lock target maintains stacks."""
+    """What a fact is about, by the name of the request's member for such entries. Only the lock target removes former stack/ facts."""
     subject = key.removeprefix("retry/").removeprefix("resolve/").partition("/")[0]
     return {"module": "modules", "stack": "stacks", "tool": "tools"}.get(subject, "providers")
 

@@ -55,8 +55,5 @@ func (c checkoutFS) Open(name string) (fs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !fsutil.IsRegular(real) {
-		c.noteRead(c.onDisk(filepath.Join(c.dir, name)), listingMark)
-	}
 	return os.Open(real)
 }

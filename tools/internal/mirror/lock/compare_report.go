@@ -40,9 +40,6 @@ func compareFacts(job Job, known factSets, found findings, wanted fact.Facts, re
 			report.outdate(job.Lockfile, key, "- "+string(shownFact(key, c.current[key])),
 				"no locked version proves this new signer. "+hub.LockName()+
 					" never removes a signer, so first delete this entry by hand, and commit")
-		case unprovenStack:
-			report.outdate(job.Lockfile, key, "this check cannot confirm the entry from its stack file; "+hub.LockName()+" renews or removes it",
-				"if this target or checkout does not cover that stack, check with one that does, or delete the entry")
 		case unneeded:
 			report.outdate(job.Lockfile, key, "- "+string(shownFact(key, c.current[key])),
 				"nothing in MODULE.bazel needs it; "+hub.LockName()+" removes it")

@@ -30,8 +30,6 @@ type Job struct {
 	FetchedModules fact.Facts
 	// DirectModules are the calls of remote modules that the configuration itself has. If it is nil, all calls of the Request are.
 	DirectModules []fact.Module
-	// Stacks replaces all stack/ facts, unless it is nil. Package tgunits has verified them.
-	Stacks fact.Facts
 	// Texts and RootFlags are passed on in module.Options.
 	Texts     *module.Texts
 	RootFlags func(name, subdir string) []string

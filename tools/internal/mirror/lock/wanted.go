@@ -33,7 +33,7 @@ func wantedFacts(job Job, known factSets, found findings) fact.Facts {
 	stays := func(key string) bool {
 		about := fact.ParseKey(key)
 		switch {
-		case fact.IsStackKey(key) && job.Stacks != nil:
+		case fact.IsStackKey(key):
 			return false
 		case about == fact.Key{}:
 			return true // this version of rules_tf_mirror does not know the key
@@ -59,7 +59,6 @@ func wantedFacts(job Job, known factSets, found findings) fact.Facts {
 		}
 		wanted[key] = raw
 	}
-	maps.Copy(wanted, job.Stacks)
 	return withoutPrivateURLs(job, wanted)
 }
 

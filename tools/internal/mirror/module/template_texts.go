@@ -2,7 +2,6 @@ package module
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"os"
 	"path"
@@ -39,7 +38,7 @@ type Shelf struct {
 	Tool   provider.Tool
 	Facts  fact.Facts
 	Cached func(sha256 string) (files []string) // that may be the archive with a checksum
-	Source *source.Set                          // nil: no request is sent
+	Source *source.Set
 }
 
 // Read returns the text of a locked template, which is the call of its main file. It takes the first of these that has it: what this
@@ -90,9 +89,6 @@ func (shelf Shelf) readAll(
 	dir := filepath.Join(r.fetcher.work, "cached")
 	if !shelf.unpackCached(p, dir) {
 		s, err := ParseSource(name, shelf.Tool)
-		if err == nil && shelf.Source == nil {
-			err = errors.New("this command downloads nothing, and Bazel's repository cache lacks the package")
-		}
 		if err == nil {
 			dir, err = r.openRecorded(ctx, s, "", p)
 		}

@@ -26,7 +26,7 @@ func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required req
 	o := tgunits.Options{Recorded: map[string]bool{}, Remote: pin.Recorded(co.files(), co.dir)}
 	o.Version = recordedVersions(co, t, o.Recorded)
 	o.SkipsTests = mayIgnoreTests(co.Lock.Request)
-	o.Templates, o.ReadTemplate, o.StoredStack = co.templates, co.templateReader(ctx), co.storedStack
+	o.Templates, o.ReadTemplate = co.templates, co.templateReader(ctx)
 	o.IsNew, o.AtLastLock = sinceLastLock(ctx, co)
 	o.Earlier = sync.OnceValue(func() []func() tgunits.Commit { return earlierCommits(ctx, co) })
 	o.PredatesDefaults = len(co.mirror.file.Record) == 0 && co.hasFacts && co.mirror.name == co.Lock.Request.MirrorJSON

@@ -189,7 +189,6 @@ func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, 
 	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
 	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
 	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
-	o.verifiesStacks, o.Lock.Source = false, nil
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
 	view, err := ReadView(ctx, o)
 	if err != nil || view.Omitted != nil {

@@ -3,12 +3,9 @@ package syncer
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -22,21 +19,6 @@ func templateNotes(g gathered, locked fact.Facts) (lines []string) {
 			abridged(listed), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue))
 	}
 	return lines
-}
-
-// outdatedStackWarnings names the stacks whose templates each check has to download, until a lock renews their facts.
-func outdatedStackWarnings(g gathered) []string {
-	var files []string
-	for _, file := range slices.Sorted(maps.Keys(g.rules.units.Stacks)) {
-		if s := g.rules.units.Stacks[file]; s.Wanted != nil && !s.IsCurrent {
-			files = append(files, file)
-		}
-	}
-	if g.writes || len(files) == 0 || hasTemplateText(g.facts) {
-		return nil
-	}
-	return []string{fmt.Sprintf("every check needs the remote templates of %s, because MODULE.bazel.lock is older than the files that "+
-		"they read. To spare those downloads, run this and commit the result: %s", abridged(files), hub.LockCommand())}
 }
 
 // hasTemplateText reports whether any template has a fact of generation 17.

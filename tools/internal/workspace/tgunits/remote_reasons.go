@@ -1,21 +1,26 @@
 package tgunits
 
 import (
-	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-// The reason why a value is unknown quotes its expression, as in run_cmd("vault read x") or dependency.db. Reasons reach the lock file, the
+// The reason why a value is unknown quotes its expression, as in run_cmd("vault read x") or dependency.db. Reasons reach the
 // JSON output and job summaries, so those of a remote template keep only their kind. The file and line tell the rest.
 
-// hideWords shortens the reasons of a stack's remote templates. reads are the paths that its fact names anyway.
-func (s *remoteStack) hideWords(reads []string) {
+// hideWords shortens the reasons of a stack's remote templates. They still name a missing file of the checkout.
+func (s *remoteStack) hideWords(checkout string) {
+	isOfCheckout := func(name string) bool {
+		isInTemplate := func(u terragrunt.StackUnit) bool {
+			return u.Remote != nil && fsutil.IsWithin(u.Dir, filepath.Join(checkout, name))
+		}
+		return filepath.IsLocal(name) && !slices.ContainsFunc(s.Units, isInTemplate)
+	}
 	for dir, u := range s.units {
 		reasons := []*string{&u.Source.Unknown, &u.Version.Unknown, &u.Unread}
 		for i := range u.Generated {
@@ -23,7 +28,7 @@ func (s *remoteStack) hideWords(reads []string) {
 			reasons = append(reasons, &g.Path.Unknown, &g.IfExists.Unknown, &g.Contents.Unknown)
 		}
 		for _, reason := range reasons {
-			*reason = kindOfReason(*reason, reads)
+			*reason = kindOfReason(*reason, isOfCheckout)
 		}
 		s.units[dir] = u
 	}
@@ -34,7 +39,7 @@ func (s *remoteStack) hideWords(reads []string) {
 		}
 		sentence := blockLabel.ReplaceAllString(block.Unknown, `$1 "..."`)
 		if start, reason, hasReason := strings.Cut(sentence, dependsOn); hasReason {
-			sentence = start + dependsOn + kindOfReason(reason, reads)
+			sentence = start + dependsOn + kindOfReason(reason, isOfCheckout)
 		}
 		s.Unread[i].Unknown = sentence
 	}
@@ -52,18 +57,14 @@ var (
 )
 
 // kindOfReason keeps what mistake, lacksValues and lacksParents look for.
-func kindOfReason(reason string, reads []string) string {
+func kindOfReason(reason string, isOfCheckout func(name string) bool) string {
 	missing, kind := missingFile.FindStringSubmatch(reason), reasonKind.FindString(reason)
 	switch {
 	case reason == "":
 		return ""
 	case missing != nil:
-		name, _ := strconv.Unquote(missing[1]) // it is empty unless the parents were searched
-		if slices.ContainsFunc(reads, func(read string) bool { return read == missing[2] || path.Base(read) == name }) {
+		if isOfParents := missing[1] != ""; isOfParents || isOfCheckout(missing[2]) {
 			return reason
-		}
-		if strings.Contains(reason, terragrunt.OtherParents) {
-			return "a file: file does not exist: " + terragrunt.OtherParents
 		}
 		return "a file of the template: file does not exist"
 	case unknownCall.MatchString(reason):
