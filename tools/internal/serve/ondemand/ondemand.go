@@ -70,13 +70,9 @@ type deferred struct {
 	}
 }
 
-// Open returns nil if the index in a file has nothing to fetch on demand. Otherwise it adds everything to the mirror: packages with
+// Open returns nil if the text of an index has nothing to fetch on demand. Otherwise it adds everything to the mirror: packages with
 // stamps that may not exist yet, and modules without archives.
-func Open(indexFile string, mirror *stage.Mirror, workspace string, buildFlags []string) (*Fetcher, error) {
-	text, err := os.ReadFile(indexFile)
-	if err != nil {
-		return nil, err
-	}
+func Open(indexFile string, text []byte, mirror *stage.Mirror, workspace string, buildFlags []string) (*Fetcher, error) {
 	var index struct{ Deferred *deferred }
 	if err := json.Unmarshal(text, &index); err != nil || index.Deferred == nil {
 		return nil, err

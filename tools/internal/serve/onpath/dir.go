@@ -23,6 +23,15 @@ func WithoutOurs(path string) string {
 	return strings.Join(slices.DeleteFunc(strings.Split(path, separator), IsOurs), separator)
 }
 
+// CannotInstall returns the error for a cache that cannot be written, with its cure.
+func CannotInstall(err error) error {
+	advice := ""
+	if fsutil.IsDisk(err) {
+		advice = ".\nCheck the permissions and the free space, or set XDG_CACHE_HOME or HOME to another directory"
+	}
+	return fmt.Errorf("cannot create a directory for PATH: %w%s", err, advice)
+}
+
 // EmptyDir returns a public directory without entries.
 func EmptyDir() (string, error) {
 	dir, err := binDir("empty")

@@ -3,6 +3,7 @@ package withmirror
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -39,7 +40,7 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 		}
 	}
 	if settings.EmptyDir, err = onpath.EmptyDir(); err != nil {
-		return Mirror{}, cannotInstall(err)
+		return Mirror{}, onpath.CannotInstall(err)
 	}
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
@@ -49,20 +50,12 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	}
 	m.settings = settings
 	if m.wrapper, err = settings.Install(); err != nil {
-		return Mirror{}, cannotInstall(err)
+		return Mirror{}, onpath.CannotInstall(err)
 	}
 	if m.shims, err = installShims(settings); err != nil {
-		return Mirror{}, cannotInstall(err)
+		return Mirror{}, onpath.CannotInstall(err)
 	}
 	return m, nil
-}
-
-func cannotInstall(err error) error {
-	advice := ""
-	if fsutil.IsDisk(err) {
-		advice = ".\nCheck the permissions and the free space, or set XDG_CACHE_HOME or HOME to another directory"
-	}
-	return fmt.Errorf("cannot create a directory for PATH: %w%s", err, advice)
 }
 
 // lastingPath leaves the runfiles, where a build with another //tf:version would change the tool of an open shell. A link to a
@@ -78,11 +71,10 @@ func lastingPath(program string) (string, error) {
 	return program, nil
 }
 
-// ReadIndex reads the index of a tf_mirror target. archives are those of its modules, in the same order.
-func ReadIndex(file string, archives []string) (stage.Mirror, error) {
-	index, err := stage.ReadMirror(file)
-	if err != nil {
-		return index, err
+// ParseIndex parses the index of a tf_mirror target, which is from file. archives are those of its modules, in the same order.
+func ParseIndex(file string, text []byte, archives []string) (index stage.Mirror, err error) {
+	if err := json.Unmarshal(text, &index); err != nil {
+		return index, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(archives) != len(index.Modules) {
 		return index, fmt.Errorf("%s has %d modules, but the target has %d archives", file, len(index.Modules), len(archives))

@@ -1,0 +1,70 @@
+// Package remember keeps a value that is derived from files, for as long as those files are unchanged.
+//
+// It trusts a file as Git's index does: the file has the same fsutil.Identity, and was older than the record. So an edit that restores the
+// size and the modification time is noticed, and a record that a CI job has restored fits no file.
+package remember
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/serve/onpath"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+type record[T any] struct {
+	Files map[string]fsutil.Identity `json:"files"` // zero for a missing file
+	Value T                          `json:"value"`
+}
+
+// Value returns the result of derive, or that of an earlier call with the same key. The key is plain data that has all arguments of derive.
+// derive must pass each file to watch before it reads that file. An error is never remembered.
+func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, error) {
+	helper, helperErr := onpath.Helper() // another build may derive another value
+	dir, dirErr := onpath.PrivateDir("remembered")
+	file := filepath.Join(dir, digest.Of(key, helper))
+	isLasting := helperErr == nil && dirErr == nil
+	var old record[T]
+	if isLasting && fsutil.LoadJSON(file, &old) && old.holds() {
+		return old.Value, nil
+	}
+
+	fresh := record[T]{Files: map[string]fsutil.Identity{}}
+	watch := func(file string) {
+		now := time.Now()
+		file, _ = filepath.Abs(file)
+		id, err := identityOf(file)
+		fresh.Files[file] = id
+		isLasting = isLasting && err == nil && id.IsSettled(now)
+	}
+	watch(helper)
+	var err error
+	if fresh.Value, err = derive(watch); err == nil && isLasting && fresh.holds() {
+		_ = fsutil.SaveJSON(file, fresh) // on a full disk, each command derives the value
+	}
+	return fresh.Value, err
+}
+
+func (r record[T]) holds() bool {
+	for file, recorded := range r.Files {
+		if id, err := identityOf(file); err != nil || id != recorded {
+			return false
+		}
+	}
+	return len(r.Files) > 0
+}
+
+// identityOf follows links, as reading the file does.
+func identityOf(file string) (fsutil.Identity, error) {
+	id, err := fsutil.IdentityOf(file)
+	if err == nil && !id.IsRegular {
+		id, err = fsutil.IdentityOf(fsutil.RealPath(file))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return fsutil.Identity{}, nil
+	}
+	return id, err
+}
