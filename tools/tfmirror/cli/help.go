@@ -18,6 +18,12 @@ var ruleFlags = []string{"dependency-lock", "extension", "gather", "lockfile", "
 // dryRunUsage is all that a user of tflock needs to know, because that script keeps Bazel from writing the lock file.
 const dryRunUsage = "print what would change, and return the exit code of a real run"
 
+// checkModeAdvice is a paragraph that a user of tflock does not need, because that script passes the flag.
+const checkModeAdvice = `When you run --check in CI, pass --lockfile_mode=off to Bazel as shown above.
+Otherwise, a forged MODULE.bazel.lock could take effect before it is checked.
+
+`
+
 // printTargetHelp is the help of a command that a Bazel target has started.
 func printTargetHelp(cmd *cobra.Command, _ []string) {
 	usage := ""
@@ -34,6 +40,8 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 		cmd.Long, cmd.Example = worded.Replace(cmd.Long), worded.Replace(cmd.Example)
 		if hub.IsShort() {
 			cmd.Flag("dry-run").Usage = dryRunUsage
+			cmd.Long = strings.Replace(cmd.Long, checkModeAdvice, "", 1)
+			cmd.Example = strings.Replace(cmd.Example, "bazel run --lockfile_mode=off "+target+" -- ", hub.LockCommandOf(target, ""), 1)
 		}
 	case "roots":
 		usage = rootsTarget + " -- COMMAND [PATTERN…] [FLAG…]"

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 func TestSummaryStaysTextAndFits(t *testing.T) {
@@ -19,6 +21,25 @@ func TestSummaryStaysTextAndFits(t *testing.T) {
 	line := strings.Repeat("x", maxSummary/3)
 	if text := string(summaryText([]string{line, line, line, line, line})); strings.Count(text, line) != 2 || !strings.Contains(text, "\n3 ") {
 		t.Errorf("got %q, want two lines and a count of three", strings.ReplaceAll(text, line, "LINE"))
+	}
+}
+
+func TestFailedCheckBeginsWithItsCure(t *testing.T) {
+	flags := lockFlags{target: "//x:lock", lockfile: "MODULE.bazel.lock"}
+	for name, d := range map[string]lock.Difference{
+		"outdated":     {IsOutdated: true},
+		"contradicted": {IsContradicted: true},
+		"overruled":    {IsOutdated: true, OffersUpgrade: true},
+	} {
+		for _, uncommitted := range [][]string{nil, {"acme/demo"}} {
+			d.File, d.Name = flags.lockfile, "entry"
+			var r syncer.LockReport
+			r.Differences = []lock.Difference{d}
+			r.IsForgotten, r.Uncommitted = true, uncommitted
+			if lines := describeDifferences(flags, &r, provider.Terraform); len(lines) > 10 || !strings.Contains(lines[0], "bazel run //x:lock") {
+				t.Errorf("%s: %q", name, lines)
+			}
+		}
 	}
 }
 
