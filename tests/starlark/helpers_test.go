@@ -75,6 +75,9 @@ func fails(t *testing.T, err error, words ...string) {
 
 // evaluation is one evaluation of the extension.
 type evaluation struct {
+	hasShell bool     // otherwise messages go to print
+	said     []string // the messages that the shell has printed
+
 	t       *testing.T
 	tag     m                  // the root module's tf.download
 	modules []fakebazel.Module // instead of tag
@@ -133,12 +136,19 @@ func (e *evaluation) try() error {
 		e.ctx.Labels[helperLabel] = helperFile
 		e.ctx.Exec = e.exec
 	}
+	if e.hasShell {
+		e.ctx.Which["sh"] = "/bin/sh"
+	}
 	_, err = e.interpreter.Call(extension.Args["implementation"], e.ctx)
 	return err
 }
 
 // exec plays `tfmirror resolve`, `tfmirror tool` and `tfmirror module`.
 func (e *evaluation) exec(argv []string) (int, string) {
+	if argv[0] == "/bin/sh" {
+		e.said = append(e.said, argv[3])
+		return 0, ""
+	}
 	if argv[1] == "parse" {
 		return e.parse()
 	}

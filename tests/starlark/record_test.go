@@ -116,3 +116,17 @@ func TestRecordCountsOnlyForKeysInUse(t *testing.T) {
 	same(t, "facts", facts, e.newFacts())
 	same(t, "versions", any(l{l{"~> 1.9", "1.9.5"}}), e.hub()["versions"])
 }
+
+// Bazel would begin a text of print() with DEBUG and a path. A merge and a restored lock file both leave such entries.
+func TestExtensionPrintsNoDebugLine(t *testing.T) {
+	t.Parallel()
+	warns := func(request m) m {
+		response := registry{digit: "a"}.answer(request)
+		response["warnings"] = l{"careful"}
+		return response
+	}
+	e := (&evaluation{t: t, tag: m{"platforms": twoPlatforms, "mirror": l{"hashicorp/random:3.3.2"}}, helper: warns, hasShell: true}).run()
+	same(t, "texts of print", 0, len(e.interpreter.Printed))
+	same(t, "an announcement and a warning", 2, len(e.said))
+	same(t, "advice about a flag", false, strings.Contains(strings.Join(e.said, "\n"), "--"))
+}

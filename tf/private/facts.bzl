@@ -5,6 +5,7 @@ lockfile hands over no facts, and then every verified hash and every signer woul
 """
 
 load(":entries.bzl", "exact_version")
+load(":say.bzl", "say")
 
 visibility(["//tf/..."])
 
@@ -99,7 +100,7 @@ def warn_if_undone(module_ctx, root, lock_target):
     """Warns if Bazel has put back the lockfile that the lock target replaced."""
     notice = _in_output_base(module_ctx, "tfmirror_replaced_lockfile")  # see tools/internal/format/lockfile/server.go
     if notice.exists and module_ctx.read(notice, watch = "no") == _read_lockfile(module_ctx, root):
-        print(_UNDONE.format(lock_target))  # buildifier: disable=print
+        say(module_ctx, _UNDONE.format(lock_target))
 
 def read_facts(module_ctx, root):
     """Reads the recorded facts. An edit of the lockfile evaluates the extension again.

@@ -22,7 +22,6 @@ type RepositoryContext struct {
 	Context
 	Downloads []Download
 	Serve     func(d Download) (content string, ok bool) // plays the downloader; nil: nothing can be downloaded
-	Which     map[string]string                          // the programs on PATH
 }
 
 // OptionalHelper is the file that a repository may use if it exists.
@@ -30,7 +29,7 @@ const OptionalHelper = "/output_base/external/tfmirror_optional/tfmirror"
 
 // NewRepositoryContext returns a context for the fetch of a repository.
 func NewRepositoryContext(r Repository, host Host, environ map[string]any) *RepositoryContext {
-	c := &RepositoryContext{Context: newContext("/output_base/external/" + r.Name), Which: map[string]string{}}
+	c := &RepositoryContext{Context: newContext("/output_base/external/" + r.Name)}
 	c.addCommon(host, environ)
 	c.Labels[repositories["@tfmirror_optional"]+"//:BUILD.bazel"] = path.Join(path.Dir(OptionalHelper), "BUILD.bazel")
 	c.Members["attr"] = ToStarlark(r.all)
@@ -70,12 +69,6 @@ func NewRepositoryContext(r Repository, host Host, environ map[string]any) *Repo
 		target, err := c.abs(a["target"])
 		c.Files[path.Join(c.Dir, a.Text("link"))] = c.Files[target]
 		return nil, err
-	})
-	c.method("which", "program", func(a Args) (any, error) {
-		if found, ok := c.Which[a.Text("program")]; ok {
-			return filePath{c.Files, found}, nil
-		}
-		return nil, nil
 	})
 	c.method("repo_metadata", "reproducible", func(a Args) (any, error) { return a["reproducible"], nil })
 	return c

@@ -12,7 +12,7 @@ _PACKAGE = "module/package/"
 
 # The extension cannot tell which command runs it, nor which directories have the version. The lock target can.
 _OVERRULED = """MODULE.bazel.lock has {stored} for "{key}", but {file} has {recorded}, which takes precedence.
-If an earlier release of rules_tf_mirror has made that change on purpose, repeat it with --upgrade."""
+If an earlier release of rules_tf_mirror has made that change on purpose, repeat that upgrade."""
 
 def decision_member(key):
     """The member of a fact, and of an element of the record, that has the decision."""

@@ -1,17 +1,15 @@
 """Completes the recorded facts through the helper, in the same way for providers, tools and modules."""
 
 load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
+load("//tf/private:say.bzl", "say")
 
 visibility(["//tf/..."])
 
 # The extension cannot tell which command runs it. That is usually the lock target, so this text advises no command.
 # Nor can it tell whether Bazel will write the file, which --lockfile_mode=off prevents.
-# It names the flag, because Bazel's own error is one line of many KB.
-_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries. If the file changes, commit it.
---lockfile_mode=error fails until a run with --lockfile_mode=update has updated the file."""
+_RESOLVING = "MODULE.bazel.lock does not record {names} yet. Querying the registries. If the file changes, commit it."
 
-_RETRYING = """{names} failed to resolve earlier. Retrying.
---lockfile_mode=error fails until the requirement resolves or is removed."""
+_RETRYING = "{names} failed to resolve earlier. Retrying."
 
 def and_more(names):
     """A few names, and how many there are besides."""
@@ -21,13 +19,13 @@ def history_arguments(module_ctx, root):
     """Arguments from which the helper finds what only Git remembers: signers, and the selections of a merged branch."""
     return ["--lockfile", root + "/MODULE.bazel.lock", "--extension", EXTENSION_ID] if hasattr(module_ctx, "facts") else []
 
-def _announce(missing, recorded, kind):
+def _announce(module_ctx, missing, recorded, kind):
     # The lock target reports a tool's new version itself. Its report lacks the other entries that Bazel has recorded before it starts.
     new = [name for key, name in missing.items() if key not in recorded and kind != "tools"]
     failed = [name for key, name in missing.items() if key in recorded]
     texts = [text.format(names = and_more(names)) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
     if texts:
-        print("\n".join(texts))  # buildifier: disable=print
+        say(module_ctx, "\n".join(texts))
 
 def _kind(key):
     """What a fact is about, by the name of the request's member for such entries. Only the lock target removes former stack/ facts."""
@@ -42,10 +40,11 @@ def _survives(key, answered, incomplete):
     # After a failure or a merge conflict nothing is pruned: an entry may need its facts once the cause is gone.
     return incomplete or key.startswith("signer/") or key.startswith("hash/") and key.replace("hash/", "verified/", 1) in answered
 
-def update_facts(config, recorded, kind, entries, missing, ask):
+def update_facts(module_ctx, config, recorded, kind, entries, missing, ask):
     """Sends the helper one request, and merges its response into the facts.
 
     Args:
+        module_ctx: the context of the extension.
         config: as `read_config` returns it.
         recorded: all recorded facts.
         kind: `providers`, `tools` or `modules`. Facts of other kinds stay as they are.
@@ -57,7 +56,7 @@ def update_facts(config, recorded, kind, entries, missing, ask):
         The response, and all facts that the lockfile is to have.
     """
     if not config.is_first_lock:  # that records everything, and says what to commit
-        _announce(missing, recorded, kind)
+        _announce(module_ctx, missing, recorded, kind)
     own = {key: value for key, value in recorded.items() if _kind(key) == kind}
     response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
     incomplete = failed or config.conflicts
