@@ -20,14 +20,12 @@ func copyAt(top string) unitCopy {
 	return unitCopy{top: top, source: source{urlHash: filepath.Base(top)}}
 }
 
-func (c unitCopy) applyingFile() string { return c.top }
-
 // checkDownload returns inuse.ErrApplying if Terragrunt may download over the files of a running apply, unless they are refilled first.
 func (c unitCopy) checkDownload(command Command) error {
 	if command.Source != "" || c.hasVersion() && !command.Downloads { // --source usually has a copy of its own
 		return nil
 	}
-	if err := inuse.Check(c.applyingFile()); err != nil {
+	if err := inuse.Check(c.top); err != nil {
 		return fmt.Errorf("%s: %w", c.unit, err)
 	}
 	return nil

@@ -113,7 +113,7 @@ func (c unitCopy) putBack() error {
 	}
 	files := refill.Copy{Dir: c.top}
 	found := files.FindSetAside(c.readStamp().Files, c.plan.source.Rewritten, c.beside("replaced"))
-	if err := inuse.Check(c.applyingFile()); err != nil && len(found) > 0 {
+	if err := inuse.Check(c.top); err != nil && len(found) > 0 {
 		return err
 	}
 	return files.PutBack(found)
