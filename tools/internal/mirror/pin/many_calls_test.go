@@ -10,11 +10,23 @@ import (
 // This test is not parallel, because it counts the memory that the whole process allocates.
 func TestUnchangedLockGrowsWithTheCalls(t *testing.T) {
 	const few, many, maxGrowth = 40, 400, 20 // append wastes more for a long slice than for a short one
-	for name, write := range map[string]func(r *repository, calls string){
-		"in a root module": func(r *repository, calls string) { r.root("prod", calls) },
+	for name, prepare := range map[string]func(r *repository, calls string){
+		"in a root module": func(r *repository, calls string) {
+			r.root("prod", calls)
+			r.commitFirstLock()
+		},
 		"in a library": func(r *repository, calls string) {
 			r.root("prod", "../library")
 			r.library("library", widget+"; "+calls)
+			r.commitFirstLock()
+		},
+		"with nested calls, in a merge": func(r *repository, calls string) {
+			r.publish("acme/subnet/aws 1.0.0", "acme/subnet/aws 1.1.0", "acme/net/aws 1.0.0 requires acme/subnet/aws ~> 1.0")
+			r.root("dev", "acme/subnet/aws 1.1.0")
+			r.root("qa", "acme/subnet/aws 1.0.0")
+			r.root("prod", calls)
+			r.commitFirstLock()
+			r.merge(func() {}, func() {})
 		},
 	} {
 		allocated := func(count int) uint64 {
@@ -24,8 +36,7 @@ func TestUnchangedLockGrowsWithTheCalls(t *testing.T) {
 			}
 			r := newRepository(t)
 			r.publish("acme/widget 1.0.0", "acme/net/aws 1.0.0")
-			write(r, strings.Join(calls, "; "))
-			r.commitFirstLock()
+			prepare(r, strings.Join(calls, "; "))
 
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
