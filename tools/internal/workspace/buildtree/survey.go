@@ -124,7 +124,11 @@ func (s *survey) enter(dir string, tracked trackedFiles) {
 	case isUntracked && s.ignored == nil: // it may be huge, and ignored
 		s.untracked = append(s.untracked, dir)
 		s.untrackedDirs = append(s.untrackedDirs, dir)
-	case s.ignored[dir+"/"], slices.Contains(filekind.ToolDirectories, path.Base(dir)):
+	case s.ignored[dir+"/"]:
+	case slices.Contains(filekind.ToolDirectories, path.Base(dir)):
+		if s.ignored == nil { // Git tracks a part of it, and may ignore the rest
+			s.untracked = append(s.untracked, dir)
+		}
 	case isUntracked, s.related[dir], s.listed.Match(dir), tracked.mayHaveTerraform():
 		s.list(dir, tracked)
 	}

@@ -98,6 +98,21 @@ func TestSurveyFindsWhatTheWholeWalkFinds(t *testing.T) {
 	}
 }
 
+func TestSurveyWithAUnitFindsAllThatGitIgnores(t *testing.T) {
+	c := newMonorepo(t)
+	c.Write(Files{"infra/unit/terragrunt.hcl": "", "docs/.terraform/tracked": ""})
+	c.Commit()
+	c.Write(Files{"docs/.terraform/A.class": "", "docs/new/B.class": "", "docs/new/b.md": "", "hidden/app/C.class": ""})
+	want, err := buildtree.GitFiles(c.Context(), c.Dir, "--others", "--ignored", "--exclude-standard", "--directory", ":/")
+	Check(t, err)
+	expectEqual(t, "Git ignores a file in .terraform", true, want["docs/.terraform/A.class"])
+	for _, only := range []*buildtree.Requirements{nil, {Patterns: buildtree.Patterns{"."}}, {Patterns: buildtree.Patterns{"infra"}}} {
+		got, err := load(c, only).IgnoredInRepository(c.Context())
+		Check(t, err)
+		expectEqual(t, fmt.Sprint(only), want, got)
+	}
+}
+
 func TestMayAddressUs(t *testing.T) {
 	for kind := range buildtree.Kinds {
 		expectEqual(t, kind, kind != buildtree.GroupKind, buildtree.MayAddressUs([]byte(kind+"()")))

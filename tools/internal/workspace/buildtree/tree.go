@@ -41,6 +41,8 @@ type Tree struct {
 	submodules   Patterns // of Git
 	isUnabridged bool     // of Options
 
+	ignoredByGit map[string]bool // Ignored without what modules write
+
 	// With Options.OnlyFor; see survey.go.
 	related  map[string]bool // the directories that are walked, as the disk spells them; nil for all
 	hasRules bool
