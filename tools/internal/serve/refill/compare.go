@@ -45,6 +45,9 @@ type Copy struct {
 
 	// IsOwn reports whether a file takes precedence over the package's, as one that Terragrunt generates does. It may be nil.
 	IsOwn func(name string) bool
+
+	// Executable is that of its Package, for Difference.LostModes. It may be nil.
+	Executable []string
 }
 
 func (c Copy) isOwn(name string) bool { return c.IsOwn != nil && c.IsOwn(name) }
@@ -63,6 +66,8 @@ type Difference struct {
 	Edited  []string
 	Missing []string
 	Extra   []string // configuration that the package lacks
+
+	LostModes []string // files that are no longer executable, which is no edit
 }
 
 // Names returns all files that differ.
@@ -70,7 +75,12 @@ func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing,
 
 // Compare compares the copy with a package, apart from its own files.
 func (c Copy) Compare(files Files) (d Difference) {
-	c.fingerprints(files, c.isOwn, func(name, found string, _ bool) {
+	c.fingerprints(files, c.isOwn, func(name, found string, id fsutil.Identity) {
+		if id.IsRegular && !id.IsExecutable {
+			if _, wasExecutable := slices.BinarySearch(c.Executable, name); wasExecutable {
+				d.LostModes = append(d.LostModes, name)
+			}
+		}
 		switch found {
 		case files[name]:
 		case "":

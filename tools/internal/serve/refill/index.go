@@ -37,7 +37,7 @@ func (c Copy) openIndex() *index {
 }
 
 // fingerprints calls visit with the result of fingerprintOf for some files of the copy, in no particular order.
-func (c Copy) fingerprints(files Files, skips func(name string) bool, visit func(name, content string, isRegular bool)) {
+func (c Copy) fingerprints(files Files, skips func(name string) bool, visit func(name, content string, id fsutil.Identity)) {
 	byParent := map[string][]string{}
 	for name := range files {
 		if parent, _ := path.Split(name); !skips(name) {
@@ -51,9 +51,10 @@ func (c Copy) fingerprints(files Files, skips func(name string) bool, visit func
 		dir, _ := os.Open(c.path(parent) + "/.") // the dot keeps a named pipe from blocking
 		for _, name := range names {
 			if id, err := fsutil.IdentityIn(dir, name[len(parent):]); err == nil && id.IsRegular {
-				visit(name, x.hash(name, id, now), true)
+				visit(name, x.hash(name, id, now), id)
 			} else {
-				visit(name, fingerprintOf(c.path(name)), fsutil.IsRegular(c.path(name)))
+				id, _ = fsutil.IdentityOf(c.path(name)) // a missing file is not regular
+				visit(name, fingerprintOf(c.path(name)), id)
 			}
 		}
 		_ = dir.Close()

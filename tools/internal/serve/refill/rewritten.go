@@ -12,8 +12,8 @@ import (
 func (c Copy) Rewritten(files Files) Files {
 	rewritten := Files{}
 	isNoData := func(name string) bool { return c.IsConfiguration(name) || c.isOwn(name) }
-	c.fingerprints(files, isNoData, func(name, found string, isRegular bool) {
-		if isRegular && found != files[name] {
+	c.fingerprints(files, isNoData, func(name, found string, id fsutil.Identity) {
+		if id.IsRegular && found != files[name] {
 			rewritten[name] = found
 		}
 	})

@@ -2,18 +2,22 @@ package served
 
 import "rules_tf_mirror/tools/internal/serve/stage"
 
-// restoreExecutable comes before a copy is compared. The artifact of a CI job loses the modes of scripts, and an apply would fail midway.
-// It is never an error, because the tool itself accepts such a copy, and the scripts may be unused.
-func (w *walk) restoreExecutable(key string, pkg *stage.RemoteModule) {
-	d := w.dir
-	s := d.stamps[key]
-	if s.Executable == nil && s.isOf(pkg.Package) && !w.isRefresh { // an earlier release has not listed them
-		if fresh, err := d.unpackOnce(&w.batch, pkg); err == nil {
-			s.Executable = fresh.Executable
-			d.stamps[key] = s
-		}
+// listExecutable completes the stamp of an earlier release. If the package cannot be fetched, the copy serves as it is.
+func (w *walk) listExecutable(key string, pkg *stage.RemoteModule) {
+	s := w.dir.stamps[key]
+	if s.Executable != nil || !s.isOf(pkg.Package) || w.isRefresh {
+		return
 	}
-	if err := d.copyOf(key).RestoreExecutable(s.Executable); err != nil {
+	if fresh, err := w.dir.unpackOnce(&w.batch, pkg); err == nil {
+		s.Executable = fresh.Executable
+		w.dir.stamps[key] = s
+	}
+}
+
+// restoreExecutable is for the artifact of a CI job, which loses the modes of scripts, so that an apply would fail midway. It only
+// warns, because the tool itself accepts such a copy, and the scripts may be unused.
+func (d *directory) restoreExecutable(key string, names []string) {
+	if err := d.copyOf(key).RestoreExecutable(names); err != nil {
 		d.warn("cannot make the scripts in %s executable again: %v", d.show(d.packageDir(key)), err)
 	}
 }

@@ -9,6 +9,7 @@ type Identity struct {
 	Size              int64
 	Modified, Changed int64 // in nanoseconds since 1970
 	IsRegular         bool
+	IsExecutable      bool // by its owner
 }
 
 // IsSettled reports whether each write after a time gives the file another identity. A write in the same tick of the file system's

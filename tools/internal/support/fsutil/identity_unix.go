@@ -23,7 +23,7 @@ func identityAt(dir int, file string) (Identity, error) {
 	err := unix.Fstatat(dir, file, &stat, unix.AT_SYMLINK_NOFOLLOW)
 	return Identity{
 		Device: uint64(stat.Dev), Inode: stat.Ino, Size: stat.Size, Modified: stat.Mtim.Nano(), Changed: stat.Ctim.Nano(),
-		IsRegular: stat.Mode&unix.S_IFMT == unix.S_IFREG,
+		IsRegular: stat.Mode&unix.S_IFMT == unix.S_IFREG, IsExecutable: stat.Mode&unix.S_IXUSR != 0,
 	}, err
 }
 
