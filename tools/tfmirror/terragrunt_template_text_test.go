@@ -114,15 +114,14 @@ func TestUpgradeReplacesATemplateThatIsGone(t *testing.T) {
 	w.expectStack(prodStack, "", "3.0.0")
 }
 
-func TestCheckDownloadsTheTemplatesOfItsBase(t *testing.T) {
-	w := newBranchCatalogTeam(t)
-	w.release("4.0.0", nil)
-	w.lock(0, upgradeCatalog)
-	cold := w.gate(0, "--json")
-	w.git("stash")
-	w.warmCache()
-	w.git("stash", "pop")
-	w.expectSame("the report without a cache", w.gate(0, "--json"), cold)
+func TestCheckAsksNoCatalogThatOnlyItsBaseUses(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.use(prodStack, "unit", "units/net?ref=v1.0.0", "v1.0.0")
+	w.root("other", "widget", ">= 1.0")
+	w.lockAndCommit()
+	w.git("rm", prodStack)
+	w.lock(0)
+	w.expectSame("requests", 0, w.catalogRequests(func() { w.gate(0) }))
 }
 
 func TestMissingFileOfTheCheckoutIsNamed(t *testing.T) {
@@ -146,4 +145,26 @@ func TestUnavailableCatalogStopsNoOtherDirectory(t *testing.T) {
 	w.lock(codeNetwork)
 	w.gate(0)
 	w.expectUnit(prodUnit, "< 2.0", "1.0.0")
+}
+
+func TestUnavailableCatalogKeepsTheVersionsOfAGeneratedNestedUnit(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.use(prodStack, "stack", "stacks/env?ref=v1.0.0", "v1.0.0")
+	w.root("other", "widget", ">= 1.0")
+	w.lockAndCommit()
+	locked := w.stored()
+	w.write(nestedUnit+"/terragrunt.hcl", "") // as an earlier generation has left it, where Git does not ignore it
+	w.reg.Host("git.acme.test").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork)
+	w.expectSame("files after an outage", locked, w.stored())
+}
+
+func TestViewFailsOnlyForTheSelectedStacksOfAnUnavailableCatalog(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.use(prodStack, "unit", "units/net?ref=v1.0.0", "v1.0.0")
+	w.root("other", "widget", ">= 1.0")
+	w.lockAndCommit()
+	w.reg.Host("git.acme.test").FailNext(registry.EndpointGit, 2, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork, "--tree")
+	w.lock(0, "--tree", "--root=//other")
 }

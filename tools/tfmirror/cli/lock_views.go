@@ -49,6 +49,9 @@ func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.Lock
 	if !flags.sbom { // that document travels without the exit code
 		_ = env.printView(flags, view, o.Lock.Request.Tool) // what --why does not find may be in an omitted directory
 	}
+	if view.Unavailable != nil {
+		return fail(codeOf(fact.KindOf(view.Unavailable)), view.Unavailable)
+	}
 	return failView(view.Omitted, flags.target)
 }
 

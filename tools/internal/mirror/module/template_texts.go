@@ -2,6 +2,7 @@ package module
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path"
@@ -38,7 +39,7 @@ type Shelf struct {
 	Tool   provider.Tool
 	Facts  fact.Facts
 	Cached func(sha256 string) (files []string) // that may be the archive with a checksum
-	Source *source.Set
+	Source *source.Set                          // nil: no request is sent
 }
 
 // Read returns the text of a locked template, which is the call of its main file. It takes the first of these that has it: what this
@@ -88,6 +89,9 @@ func (shelf Shelf) readAll(
 	defer os.RemoveAll(r.fetcher.work)
 	dir := filepath.Join(r.fetcher.work, "cached")
 	if !shelf.unpackCached(p, dir) {
+		if shelf.Source == nil {
+			return nil, errors.New("the repository cache lacks the package")
+		}
 		s, err := ParseSource(name, shelf.Tool)
 		if err == nil {
 			dir, err = r.openRecorded(ctx, s, "", p)

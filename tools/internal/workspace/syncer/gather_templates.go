@@ -7,6 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
@@ -23,6 +24,16 @@ func (co checkout) templateReader(ctx context.Context) func(fact.Module, string)
 // hasFetchedUnavailable reports whether an upgrade has downloaded a template that its locked package could not supply.
 func hasFetchedUnavailable(g gathered) bool {
 	return slices.ContainsFunc(g.rules.units.Unavailable, func(u tgunits.Unavailable) bool { return g.texts.Has(u.Digest) })
+}
+
+// unavailableTemplate returns the error of the first selected stack whose template could not be read, or nil.
+func unavailableTemplate(g gathered, plan *pin.Plan) error {
+	for _, u := range g.rules.units.Unavailable {
+		if plan.Upgrade.Selects(&pin.Target{Dir: u.Dir}) {
+			return u.Err
+		}
+	}
+	return nil
 }
 
 // unavailableRows returns a row for each package whose templates could not be read.

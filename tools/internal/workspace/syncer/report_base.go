@@ -189,8 +189,12 @@ func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, 
 	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
 	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
 	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
+	o.Lock.Source = nil                               // the base may name a catalog that has been retired since
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
 	view, err := ReadView(ctx, o)
+	if err == nil && view.Unavailable != nil {
+		return nil, view.Unavailable
+	}
 	if err != nil || view.Omitted != nil {
 		return nil, errors.New("its locked versions are out of date for the current lock target, " +
 			"or it needs a file that is ignored, encrypted, in a submodule or outside the workspace")
