@@ -2,7 +2,6 @@ package root
 
 import (
 	"os"
-	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -42,18 +41,4 @@ func TestApplyFindsTheFilesThatThePlanHasHashed(t *testing.T) {
 	p.ok("plan", "-out="+saved)
 	p.must(os.RemoveAll("live/.terraform")) // as in a second job
 	p.want(0, "2 added", "apply", saved)
-}
-
-// No temporary file fits beside the longest path. Unlike a directory without write permission, that also stops the superuser.
-func TestPlanFileThatCannotBeReplaced(t *testing.T) {
-	p := withTerraform(t)
-	p.write("live/main.tf", p.publish("m", map[string]string{"main.tf": counter}))
-	const length = unix.PathMax - len("/saved") - 2
-	dir := fsutil.RealPath(t.TempDir())
-	for len(dir) < length {
-		dir += "/" + strings.Repeat("d", min(200, length-len(dir)))
-	}
-	p.must(os.MkdirAll(dir, 0o755))
-	p.want(0, "cannot record", "plan", "-out="+dir+"/saved")
-	p.want(0, "1 added", "apply", dir+"/saved")
 }

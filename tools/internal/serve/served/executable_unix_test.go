@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/planmark"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -58,6 +60,16 @@ func TestScriptBecomesExecutableAgain(t *testing.T) {
 		"target": func(b *bed) {
 			run := served.TargetRun{Omits: func(string, string) bool { return false }}
 			_, err := b.in(".").InstallForTarget(b.Context(), run)
+			b.must(err)
+		},
+		"apply FILE": func(b *bed) {
+			records, err := config.ReadRecords(b.path(".terraform/modules/modules.json"))
+			b.must(err)
+			plan := planmark.Plan{Records: map[string]config.Record{}}
+			for _, r := range records {
+				plan.Records[r.Key] = r
+			}
+			_, err = b.in(".").FollowPlan(b.Context(), served.Command{}, plan)
 			b.must(err)
 		},
 		"stamps of dea9228f": func(b *bed) {

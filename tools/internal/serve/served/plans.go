@@ -55,6 +55,11 @@ func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) 
 		}
 		d = w.dir
 	}
+	reported := len(d.warnings)
+	for _, key := range d.keysOf(plan) { // a job may apply the artifact of another without init
+		d.restoreExecutable(key, d.stamps[key].Executable)
+	}
+	result.Warnings = slices.Concat(result.Warnings, d.warnings[reported:])
 	return result, d.putBack(plan)
 }
 

@@ -113,7 +113,10 @@ func (c unitCopy) putBack() error {
 	}
 	files := refill.Copy{Dir: c.top}
 	found := files.FindSetAside(c.readStamp().Files, c.plan.source.Rewritten, c.beside("replaced"))
-	if err := inuse.Check(c.top); err != nil && len(found) > 0 {
+	if len(found) == 0 {
+		return nil
+	}
+	if err := inuse.Check(c.top); err != nil {
 		return err
 	}
 	return files.PutBack(found)
