@@ -109,7 +109,7 @@ func startAtlantis(p *project, program string) *atlantis {
 
 	// With another default version, prod's required_version needs the link.
 	script := blockUnder(p.t, atlantisPage, "Prepare the server", "sh")
-	testtools.WriteScript(p.t, dir+"/terraform", strings.Replace(script, "1.15.9", "1.15.0", 1))
+	testtools.WriteScript(p.t, dir+"/terraform", strings.Replace(script, "1.16.7", "1.15.0", 1))
 	p.must(os.Symlink("terraform", dir+"/terraform1.15.5"))
 	testtools.WriteScript(p.t, dir+"/bazel", "#!/bin/bash\n"+a.clone.prelude()+`client "$@"`)
 	// The policy check would need Conftest, so its first step joins the plan.

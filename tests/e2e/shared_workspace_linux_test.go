@@ -100,7 +100,7 @@ func newSharedWorkspace(t *testing.T) *sharedWorkspace {
 	w.write("sdk.bzl", fmt.Sprintf(sdkExtension, w.sdkIndex()))
 	w.write("packages.txt", "a\n")
 	w.write(".gitignore", "/bazel-*\n*.tfstate\n")
-	w.write(".terraform-version", "1.15.9\n")
+	w.write(".terraform-version", "1.16.7\n")
 	w.write("live/main.tf", required("~> 1.0")+`output "deployed" { value = file("../bazel-bin/app.txt") }`+"\n")
 	w.publishSDK("1")
 	return w

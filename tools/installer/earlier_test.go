@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	toolVersion = `version = "1.15.9"`
+	toolVersion = `version = "1.16.7"`
 	namedList   = `mirror_json = "//:providers.json"`
 )
 

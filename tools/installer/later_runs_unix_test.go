@@ -42,7 +42,7 @@ func TestSwitchOfToolLeavesAFailingScript(t *testing.T) {
 	f.install("--terraform")
 	f.install("--tofu", "--version=1.11.5")
 	f.expectSwitched("terraform", "tofu")
-	f.install("--terraform", "--version=1.15.9")
+	f.install("--terraform", "--version=1.16.7")
 	f.expectSwitched("tofu", "terraform")
 
 	f.must(os.Remove(f.scriptOf("tofu")))
