@@ -112,7 +112,6 @@ func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
 		t.Run(strings.Join(files, " "), func(t *testing.T) {
 			l, repeat := newBusyLaptop(t)
 			l.must(os.Remove(l.home + "/busy"))
-			l.flags = append(l.flags, "--unreadable="+files[0])
 			for _, file := range files {
 				l.write(file, conflict)
 			}
