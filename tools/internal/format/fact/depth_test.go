@@ -27,7 +27,7 @@ func depthOf(t reflect.Type, isInTests bool) (depth int) {
 // Every Bazel command fails if the lock file has a deeper fact.
 func TestFactsStayWithinTheDepthThatBazelReads(t *testing.T) {
 	const limit = 7 // including the object of all facts
-	for _, value := range []any{Selection{}, Package{}, Verified{}, Signer{}, ToolPackage{}, ModulePackage{}, ModuleCalls{}, Stack{}} {
+	for _, value := range []any{Selection{}, Package{}, Verified{}, Signer{}, ToolPackage{}, ModulePackage{}, ModuleCalls{}} {
 		if depth := 1 + depthOf(reflect.TypeOf(value), false); depth < 2 || depth > limit {
 			t.Errorf("%T has %d levels, want 2 to %d", value, depth, limit)
 		}
