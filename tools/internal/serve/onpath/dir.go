@@ -102,6 +102,9 @@ func writableDir(name string, create func(root, name string) (string, error)) (s
 }
 
 func privateDir(root, name string) (string, error) {
+	if err := os.MkdirAll(root, 0o755); err != nil { // the public directories have the same parents
+		return "", err
+	}
 	dir := filepath.Join(root, name)
 	return dir, os.MkdirAll(dir, 0o700)
 }

@@ -1,7 +1,8 @@
 // Package remember keeps a value that is derived from files, for as long as those files are unchanged.
 //
 // It trusts a file as Git's index does: the file has the same fsutil.Identity, and was older than the record. So an edit that restores the
-// size and the modification time is noticed, and a record that a CI job has restored fits no file.
+// size and the modification time is noticed. Each record also has the identity of the helper, which the author of a restored CI cache
+// cannot know.
 package remember
 
 import (
@@ -28,7 +29,7 @@ func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, 
 	file := filepath.Join(dir, digest.Of(key, helper))
 	isLasting := helperErr == nil && dirErr == nil
 	var old record[T]
-	if isLasting && fsutil.LoadJSON(file, &old) && old.holds() {
+	if isLasting && fsutil.LoadJSON(file, &old) && old.Files[helper] != (fsutil.Identity{}) && old.holds() {
 		return old.Value, nil
 	}
 
@@ -54,7 +55,7 @@ func (r record[T]) holds() bool {
 			return false
 		}
 	}
-	return len(r.Files) > 0
+	return true
 }
 
 // identityOf follows links, as reading the file does.

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -83,6 +85,17 @@ func TestValueLastsUntilItsFileChanges(t *testing.T) {
 			r.expect("third", 3)
 		})
 	}
+}
+
+func TestRecordThatLacksTheHelperIsIgnored(t *testing.T) {
+	r := newReader(t)
+	helper, err := onpath.Helper()
+	r.must(err)
+	dir, err := onpath.PrivateDir("remembered")
+	r.must(err)
+	restored := record[string]{Files: map[string]fsutil.Identity{r.file + ".absent": {}}, Value: "restored"}
+	r.must(fsutil.SaveJSON(filepath.Join(dir, digest.Of(r.file, helper)), restored))
+	r.expect("first", 1)
 }
 
 func TestLinkIsFollowed(t *testing.T) {
