@@ -255,3 +255,12 @@ var (
 // hasVersions reports whether a source has numbered releases, as a provider, a tool and a registry module do. Any other module, such as a
 // Git repository, is locked by its commit or its content hash.
 func hasVersions(source string) bool { return fact.IsRegistryModule(source) }
+
+// Exact returns the version that the constraint of a provider names, or "".
+func (r Requirement) Exact() string { return exactOf(r) }
+
+// MayMove reports whether a package is a Git ref that is no release, so that a directory's block has its commit.
+func MayMove(source string, tool provider.Tool) bool {
+	s := sourceOf(sourceQuestion{source, tool})
+	return s.IsGit() && !s.IsRelease() && !s.NamesCommit()
+}

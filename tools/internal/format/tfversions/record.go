@@ -1,0 +1,228 @@
+// Package tfversions reads and writes locked.tfversions, the file in which a directory holds its versions. docs/contributing/formats.md
+// describes the syntax.
+//
+// A [Record] has the versions of one directory. It is in that directory's own file, or else in a section of another file; see [Role].
+// The package knows no constraints, so a lookup takes a function that says which versions are allowed.
+package tfversions
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// FileName is the base name of every versions file.
+const FileName = "locked.tfversions"
+
+// Role says where a record is stored.
+type Role int
+
+// The values of Role. The top file is the one beside providers.json.
+const (
+	InOwnFile     Role = iota
+	Directory          // in the top file: the directory is in a Git submodule, reads all its own files, or was put there by the user
+	SharedModule       // in the top file: the module follows its callers, and has no state
+	GeneratedUnit      // in the file beside the stack file that generates it
+)
+
+// Record has the versions of one directory. Its methods accept nil, which stands for a directory that is not locked.
+type Record struct {
+	ID   string
+	Role Role
+
+	// IsUnlocked marks a unit whose source cannot be locked, or a stack file with such a block. It may run the tip of any branch.
+	IsUnlocked bool
+
+	Blocks  Blocks
+	Unit    Blocks            // the providers in which the directory's Terragrunt unit differs from the module there
+	Targets map[string]Blocks // the sources in which a root target differs from its directory; see TargetName
+}
+
+// Book has records by their directories, which are relative to the workspace.
+type Book map[string]*Record
+
+// State says why a record has a block.
+type State int
+
+// The values of State.
+const (
+	Required State = iota
+	Kept           // only the state may need the provider
+	Removed        // nothing calls the module. It needs no package, and has its version again if the call returns
+)
+
+// Block is one version of a provider or module.
+type Block struct {
+	Kind   fact.Subject
+	Source string // with its host and without a subdirectory. That of a Git repository has its ref, but never a locked_commit
+	// Version is the commit if the source is a Git ref that may move. Any other module outside registries has none.
+	Version string
+	Calls   []string // the sites of its calls, as in config.RemoteCall; only if the directory has several versions of the source
+	State   State
+
+	// Rival is never stored. If both sides of a conflict have changed the version, it is the other side's.
+	Rival string
+}
+
+// Blocks are those of one record, or of one part of it.
+type Blocks []Block
+
+// All returns the blocks of the directory itself.
+func (r *Record) All() Blocks {
+	if r == nil {
+		return nil
+	}
+	return r.Blocks
+}
+
+// OfUnit returns the blocks that count for a source in the directory's Terragrunt unit. If the unit differs from the module in its
+// directory, the constraints of the files that run allow only one of the two versions.
+func (r *Record) OfUnit(source string, allows func(version string) bool) Blocks {
+	if r != nil && len(r.Unit.Find(source, "", allows)) > 0 {
+		return r.Unit.Of(source)
+	}
+	return r.All().Of(source)
+}
+
+// OfTarget returns the blocks that count for a source in a root target.
+func (r *Record) OfTarget(name, source string) Blocks {
+	if r != nil && len(r.Targets[name].Of(source)) > 0 {
+		return r.Targets[name].Of(source)
+	}
+	return r.All().Of(source)
+}
+
+// TargetName returns the key of a label in Record.Targets. A label in the directory's own package omits that package, so that it
+// survives a rename.
+func TargetName(dir, label string) string {
+	if name, isOwn := strings.CutPrefix(label, "/"+path.Join("/", dir)+":"); isOwn {
+		return ":" + name
+	}
+	return label
+}
+
+// Parts returns the blocks of the directory, of its unit and of its targets together.
+func (r *Record) Parts() Blocks {
+	if r == nil {
+		return nil
+	}
+	all := slices.Concat(r.Blocks, r.Unit)
+	for _, name := range slices.Sorted(maps.Keys(r.Targets)) {
+		all = append(all, r.Targets[name]...)
+	}
+	return all
+}
+
+// IsEmpty reports whether a record says nothing, and so need not be stored.
+func (r *Record) IsEmpty() bool { return r == nil || !r.IsUnlocked && len(r.Parts()) == 0 }
+
+// NewID returns the id of a directory that has had none. It derives from the path, so two people who lock one directory write the same file.
+func NewID(dir string, isTaken func(id string) bool) string {
+	for attempt := 0; ; attempt++ {
+		sum := sha256.Sum256([]byte(dir + "\n" + strconv.Itoa(attempt)))
+		if id := hex.EncodeToString(sum[:4]); !isTaken(id) {
+			return id
+		}
+	}
+}
+
+// Of returns the blocks of a source.
+func (all Blocks) Of(source string) Blocks {
+	return all.Where(func(b Block) bool { return b.Source == source })
+}
+
+// Where returns the blocks for which a function is true.
+func (all Blocks) Where(is func(Block) bool) (found Blocks) {
+	for _, b := range all {
+		if is(b) {
+			found = append(found, b)
+		}
+	}
+	return found
+}
+
+// IsCurrent reports whether the mirror has to have the block's package.
+func (b Block) IsCurrent() bool { return b.State != Removed }
+
+// Names reports whether the block names a call.
+func (b Block) Names(site string) bool { return slices.Contains(b.Calls, site) }
+
+// Find returns the allowed block of a provider or a call. The result has several blocks if all fit the call, and none names it. Such a call
+// is not locked, and neither is one whose block is Removed.
+func (all Blocks) Find(source, site string, allows func(version string) bool) Blocks {
+	allowed := all.Where(func(b Block) bool { return b.Source == source && allows(b.Version) })
+	if named := allowed.Where(func(b Block) bool { return b.Names(site) }); len(named) > 0 {
+		return Blocks{slices.MaxFunc(named, compareBlocks)} // each instance of a local module may compute its own constraint
+	}
+	current := allowed.Where(Block.IsCurrent)
+	if len(current) == 0 {
+		return allowed
+	}
+	// The site of a call in a local module has the path to that module, which changes if either directory moves.
+	hasName := func(call string) bool { return path.Base(call) == path.Base(site) }
+	if alike := current.Where(func(b Block) bool { return slices.ContainsFunc(b.Calls, hasName) }); len(alike) == 1 {
+		return alike
+	}
+	return current
+}
+
+// Versions returns the version of each block.
+func (all Blocks) Versions() (versions []string) {
+	for _, b := range all {
+		versions = append(versions, b.Version)
+	}
+	return versions
+}
+
+// Normal returns the blocks as they are stored: sorted, once for each version, and with calls only where they tell versions apart.
+func (all Blocks) Normal() (normal Blocks) {
+	count := map[string]int{}
+	for _, b := range slices.SortedStableFunc(slices.Values(all), compareBlocks) {
+		if last := len(normal) - 1; last >= 0 && compareBlocks(normal[last], b) == 0 {
+			normal[last].Calls = append(normal[last].Calls, b.Calls...)
+			normal[last].State = min(normal[last].State, b.State)
+			continue
+		}
+		b.Calls = slices.Clone(b.Calls)
+		normal = append(normal, b)
+		count[b.Source]++
+	}
+	for i, b := range normal {
+		if normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls))); count[b.Source] == 1 {
+			normal[i].Calls = nil
+		}
+	}
+	return normal
+}
+
+// Equal reports whether two lists have the same blocks in the same order.
+func (all Blocks) Equal(other Blocks) bool {
+	return slices.EqualFunc(all, other, func(a, b Block) bool {
+		return a.Source == b.Source && a.Version == b.Version && a.State == b.State && slices.Equal(a.Calls, b.Calls)
+	})
+}
+
+// compareBlocks puts providers before modules, and older versions of a source first.
+func compareBlocks(a, b Block) int {
+	switch {
+	case a.Kind == fact.OfProvider && b.Kind != fact.OfProvider:
+		return -1
+	case a.Kind != fact.OfProvider && b.Kind == fact.OfProvider:
+		return 1
+	case a.Source != b.Source:
+		return cmp.Compare(a.Source, b.Source)
+	case a.Version == b.Version:
+		return 0
+	}
+	x, _ := provider.ParseVersion(a.Version) // a commit is no version, and goes by its text
+	y, _ := provider.ParseVersion(b.Version)
+	return cmp.Or(x.Compare(y), cmp.Compare(a.Version, b.Version))
+}
