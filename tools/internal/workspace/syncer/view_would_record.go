@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
@@ -14,8 +15,11 @@ import (
 // Forecast is what the lock target would do for a directory or unit. It is zero if mirror_json is up to date, or if locking does not read
 // that directory.
 type Forecast struct {
-	Sources     []string // of which it would record a version or a commit
-	UnclearMove error    // with which it would ask whether the directory is one that is gone
+	IsCovered   bool               // locking reads the directory, so its versions file counts
+	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
+	NeedsTip    []string           // the branches of which the directory would get the tip
+	Sources     []string           // of which it would record a version or a commit
+	UnclearMove error              // with which it would ask whether the directory is one that is gone
 }
 
 // WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
