@@ -11,7 +11,13 @@ import (
 	"rules_tf_mirror/tests/harness/isolate"
 )
 
-const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
+// The lock target changes the top-level versions file, creates that of live, and deletes that of unused.
+const (
+	written = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel live/locked.tfversions locked.tfversions " +
+		"providers.json tf_inventory.json"
+	deleted   = "unused/locked.tfversions"
+	generated = written + " " + deleted
+)
 
 // gh records the branches of new pull requests and each description, and lists the branches.
 const gh = `gh() {
@@ -47,12 +53,14 @@ func runTwice(t *testing.T, event, report string) string {
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", gh+`
 		git init -q --bare origin
 		git clone -q origin first
-		git -C first -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a
-		git -C first push -q
+		(cd first; mkdir unused; echo b | tee locked.tfversions `+deleted+` >&2; git add .)
+		git -C first -c user.name=a -c user.email=a@example.com commit -q -m a
+		git -C first tag base
+		git -C first push -q origin HEAD base
 		for run in 1 2; do
 			git clone -q origin resolve$run
 			git clone -q origin commit$run
-			(cd resolve$run; mkdir -p live; echo a | tee `+generated+` live/main.tf; `+save+`)
+			(cd resolve$run; mkdir -p live; echo a | tee `+written+` live/main.tf; rm -f `+deleted+`; `+save+`)
 			printf 'run %s\nwrote /a\n~~~\r@all\n' $run > lock.txt
 			(cd commit$run; export GIT_AUTHOR_DATE=2026-01-0${run}T00:00:00; `+commit+`)
 		done >&2
@@ -72,7 +80,7 @@ func runTwice(t *testing.T, event, report string) string {
 // On a bot's branch, the workflow pushes everything that locking or sync has written, nothing else, and nothing the second time.
 func TestWorkflowCommits(t *testing.T) {
 	t.Parallel()
-	if got := runTwice(t, "push", "test ! -e pulls; git -C origin log --all --format= --name-only"); got != generated {
+	if got := runTwice(t, "push", "test ! -e pulls; git -C origin log --all ^base --format= --name-only"); got != generated {
 		t.Errorf("pushed %q, want %q", got, generated)
 	}
 }
