@@ -10,7 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
 
-// Known returns what facts say about remote modules, in the versions that they select for each constraint.
+// Known returns what facts say about remote modules, in the versions that they select for each constraint. Facts have no selection for a
+// range that only a directory has: its version is in the directory's record, and KnownVersion takes that.
 func Known(facts fact.Facts, tool provider.Tool) config.RemoteFunc {
 	return func(call config.RemoteCall) *config.Remote {
 		s, _ := ParseSource(call.Source, tool)
@@ -36,12 +37,22 @@ func KnownVersion(facts fact.Facts, tool provider.Tool, text, version string) *c
 	return &config.Remote{Source: s.Short(tool), Version: version, Package: name, ModuleCalls: calls}
 }
 
-// RecordedKeys returns the keys of the facts that answer a call and its nested calls. It is empty if the call is not recorded.
+// knownEntry returns what facts say about an entry of a request, or nil.
+func knownEntry(facts fact.Facts, tool provider.Tool, entry fact.Module) *config.Remote {
+	if entry.IsExact {
+		version, _ := exactVersion(entry) // a module outside registries has none
+		return KnownVersion(facts, tool, entry.Source, version)
+	}
+	return Known(facts, tool)(config.RemoteCall{Source: entry.Source, Version: entry.Version})
+}
+
+// RecordedKeys returns the keys of the facts that answer a call and, unless it is exact, its nested calls. It is empty if the call is not
+// recorded. An exact call counts as recorded without its selection, whose key is returned all the same.
 func RecordedKeys(facts fact.Facts, tool provider.Tool, call fact.Module) (keys []string) {
 	seen := map[string]bool{}
 	for queue := []fact.Module{call}; len(queue) > 0; queue = queue[1:] {
 		m := queue[0]
-		known := Known(facts, tool)(config.RemoteCall{Source: m.Source, Version: m.Version})
+		known := knownEntry(facts, tool, m)
 		if known == nil || seen[m.String()] {
 			continue
 		}
@@ -51,7 +62,9 @@ func RecordedKeys(facts fact.Facts, tool provider.Tool, call fact.Module) (keys 
 		if s.IsRegistry() {
 			keys = append(keys, fact.ResolveModuleKey(s.Package, m.Version))
 		}
-		queue = append(queue, known.Modules...)
+		if !m.IsExact {
+			queue = append(queue, known.Modules...)
+		}
 	}
 	return keys
 }
@@ -60,23 +73,23 @@ func RecordedKeys(facts fact.Facts, tool provider.Tool, call fact.Module) (keys 
 // isComplete is false if the facts lack a module, whose nested calls are then unknown.
 func DecidingKeys(facts fact.Facts, tool provider.Tool, calls []fact.Module) (keys map[string]bool, isComplete bool) {
 	type visit struct {
-		source, constraint string
-		isGathered         bool
+		source, constraint  string
+		isGathered, isExact bool
 	}
 	keys, isComplete = map[string]bool{}, true
 	seen := map[visit]bool{}
 	for queue := slices.Clone(calls); len(queue) > 0; queue = queue[1:] {
 		m := queue[0]
-		if seen[visit{m.Source, m.Version, m.Gathered}] {
+		if seen[visit{m.Source, m.Version, m.Gathered, m.IsExact}] {
 			continue
 		}
-		seen[visit{m.Source, m.Version, m.Gathered}] = true
+		seen[visit{m.Source, m.Version, m.Gathered, m.IsExact}] = true
 		if s, _ := ParseSource(m.Source, tool); s.IsRegistry() {
 			keys[fact.ResolveModuleKey(s.Package, m.Version)] = true
 		} else {
 			keys[fact.ModulePackageKey(s.Package)] = true
 		}
-		known := Known(facts, tool)(config.RemoteCall{Source: m.Source, Version: m.Version})
+		known := knownEntry(facts, tool, m)
 		if known == nil {
 			isComplete = false
 			continue
