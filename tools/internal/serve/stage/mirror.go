@@ -29,6 +29,9 @@ type Mirror struct {
 	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
 	MirrorJSON     string          `json:"mirror_json"`    // likewise; empty if the entries are hand-written
 
+	// Former has the generated elements of a mirror_json that an earlier release has written. Only package former interprets them.
+	Former json.RawMessage `json:"former,omitempty"`
+
 	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
 }
 

@@ -1,0 +1,105 @@
+package records
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
+)
+
+// Errors for a directory whose record and mirror do not settle a version.
+var (
+	ErrUnrecorded = errors.New("the version is not locked")
+	ErrLacking    = errors.New("the mirror lacks a version that the directory has")
+)
+
+// Forecast is what the next lock would do for a directory.
+type Forecast struct {
+	IsCovered   bool               // locking reads the directory
+	Record      *tfversions.Record // that it would write, without the calls for which it has to ask a server
+	NeedsTip    []string           // the branches of which the directory would get the tip
+	InUse       tfversions.Blocks  // the current blocks of all directories
+	UnclearMove error              // with which it would ask whether the directory is one that is gone
+}
+
+// AfterLocking ends the advice on how to lock something. A command or a shell keeps the mirror with which it has started.
+func AfterLocking() string {
+	return hub.Either("Then run with_mirror again. A shell that it has set up keeps the old versions until you run the eval line again.",
+		"Then run your command again.")
+}
+
+func (r *Reader) canAsk(dir string) bool { return r.NextLock != nil && filepath.IsLocal(dir) }
+
+// IsCovered reports whether locking reads a directory. In doubt it does.
+func (r *Reader) IsCovered(dir string) bool {
+	if !r.canAsk(dir) {
+		return true
+	}
+	f, err := r.forecasts(dir)
+	return f.IsCovered || err != nil
+}
+
+// Question is about a requirement without a block.
+type Question struct {
+	Dir, Source string
+	Fitting     []string                                   // the allowed versions or commits in the mirror
+	Find        func(*tfversions.Record) tfversions.Blocks // returns the requirement's block
+}
+
+// Ask returns the version that the next lock would select. The newest in the mirror will not do: only dev may have tried it, or it may have
+// been rolled back. If locking does not see the requirement, the result is empty, and inUse has the fitting versions that directories use.
+func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
+	refuse := func(reason string) (string, []string, error) {
+		return "", nil, fmt.Errorf("%w: %s has no block for %s, and the mirror has %s.\n%s",
+			ErrUnrecorded, tfversions.FileName, r.show(q.Source), strings.Join(q.Fitting, ", "), reason)
+	}
+	advice := fmt.Sprintf("To select one, run: %s\n%s", hub.LockCommand(), AfterLocking())
+	switch {
+	case !r.canAsk(q.Dir) && r.IsFormer(): // a copy of a directory has had no file to take along
+		return "", q.Fitting, nil
+	case !r.canAsk(q.Dir):
+		return refuse("If this is a copy of a directory, or a Bazel target's input, include that file. If the original lacks the block, " +
+			"run: " + hub.LockCommand())
+	}
+	f, err := r.forecasts(q.Dir)
+	switch found := q.Find(f.Record); {
+	case err != nil:
+		return refuse(fmt.Sprintf("It is unknown which one %s would select: %v", hub.LockName(), err))
+	case f.UnclearMove != nil:
+		return refuse(fmt.Sprintf("This directory may have been renamed. Run %s with one of the flags below.\n%v\n%s",
+			hub.LockCommand(), f.UnclearMove, AfterLocking()))
+	case len(found) > 0 && r.OnlyLocked:
+		return refuse("with_mirror --locked refuses that. " + advice)
+	case len(found) > 0:
+		return found[0].Version, nil, nil
+	}
+	used := f.InUse.Of(q.Source).Versions()
+	if inUse = slices.DeleteFunc(slices.Clone(q.Fitting), func(v string) bool { return !slices.Contains(used, v) }); len(inUse) == 0 {
+		inUse = q.Fitting
+	}
+	return "", inUse, nil
+}
+
+// WouldKeep reports whether the first lock of a directory would take a provider's version from its untracked .terraform.lock.hcl.
+func (r *Reader) WouldKeep(dir, source, version string) bool {
+	if !r.canAsk(dir) {
+		return false
+	}
+	f, err := r.forecasts(dir)
+	found := f.Record.Parts().Of(source).Versions() // which lacks a version that the registry has to confirm
+	return err != nil || f.IsCovered && (len(found) == 0 || slices.Contains(found, version))
+}
+
+// Lacking returns ErrLacking for a version or a commit.
+func (r *Reader) Lacking(source, version string) error {
+	return fmt.Errorf("%w: %s %s.\nTo verify it and add it to the mirror, run: %s\n%s",
+		ErrLacking, r.show(source), version, hub.LockCommand(), AfterLocking())
+}
+
+func (r *Reader) show(source string) string { return module.Shown(pin.Short(source, r.tool)) }
