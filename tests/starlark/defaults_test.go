@@ -58,6 +58,37 @@ func TestDefaultMirrorJSONIsRead(t *testing.T) {
 	}
 }
 
+func TestGeneratedFileCountsBesideMirror(t *testing.T) {
+	t.Parallel()
+	const line = `{"provider": "hashicorp/random", "version": "3.3.2"}`
+	for name, c := range map[string]struct {
+		text       string
+		mirrorJSON any
+		gathered   []any // of the providers
+	}{
+		"lines":          {"[" + line + "]", "providers.json", l{nil, true}},
+		"former entries": {`[{"entry": "hashicorp/random", "wanted_by": ["a/main.tf: any version"]}]`, "providers.json", l{nil, true}},
+		"only a record":  {`[{"locked": "resolve/tool/terraform/~> 1.9", "version": "1.9.5"}]`, "providers.json", l{nil}},
+		"a conflict":     {"[\n<<<<<<< a\n" + line + "\n=======\n>>>>>>> b\n]", "providers.json", l{nil}},
+		"an empty list":  {"[]", nil, l{nil}},
+		"another tool's": {`[{"provider": "aws", "region": "eu"}]`, nil, l{nil}},
+		"an object":      {`{"provider": "acme/aws"}`, nil, l{nil}},
+	} {
+		files := fakebazel.Files{"/ws/providers.json": c.text}
+		e := (&evaluation{t: t, tag: m{"mirror": l{widgetSource}}, files: files, helper: registry{digit: "a", newest: "1.0.0"}.answer}).run()
+		manifest := e.hub()["manifest"].(m)
+		var gathered []any
+		for _, entry := range manifest["providers"].(l) {
+			gathered = append(gathered, entry.(m)["gathered"])
+		}
+		same(t, name+": mirror_json", c.mirrorJSON, manifest["mirror_json"])
+		same(t, name+": gathered", c.gathered, gathered)
+		same(t, name+": inputs", any(l{"MODULE.bazel.lock", "providers.json"}), e.hub()["inputs"])
+	}
+	typo := fakebazel.Files{"/ws/providers.json": "[\n" + line + ",\n]"}
+	fails(t, (&evaluation{t: t, tag: m{"mirror": l{widgetSource}}, files: typo, parses: true}).try(), "line 3")
+}
+
 func TestAbsentDefaultMirrorJSON(t *testing.T) {
 	t.Parallel()
 	list := m{"mirror": l{"hashicorp/random"}}
