@@ -75,7 +75,7 @@ func analyze(
 			"mirror_json": file("live/providers.json"),
 		},
 		"toolchains": toolchains,
-		"files":      fakebazel.Struct{"srcs": l{file("live/main.tf")}},
+		"files":      fakebazel.Struct{"srcs": l{file("live/main.tf")}, "versions": l{file("live/locked.tfversions")}},
 		"runfiles": method("runfiles", func(args l, _ m) any {
 			for _, f := range args[0].(l) {
 				runfiles = append(runfiles, f.(fakebazel.Struct)["short_path"].(string))
@@ -198,6 +198,7 @@ func TestRequirementsTest(t *testing.T) {
 		m{"runfile": "hub/modules.json"},
 		"--input-name", "live/providers.json", "--input", m{"runfile": "_main/live/providers.json"},
 		"--input-name", "live/main.tf", "--input", m{"runfile": "_main/live/main.tf"},
+		"--input-name", "live/locked.tfversions", "--input", m{"runfile": "_main/live/locked.tfversions"},
 		"--out", "live/providers.json", "live", "live/prod",
 	}, args)
 	if !slices.Contains(runfiles, "live/providers.json") || !slices.Contains(runfiles, "live/main.tf") {

@@ -8,6 +8,7 @@ TEST_FILES = (".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json")
 MOCKS = (".tfmock.hcl", ".tfmock.json")
 QUERIES = (".tfquery.hcl", ".tfquery.json")
 LOCK_FILE = ".terraform.lock.hcl"
+VERSIONS_FILE = "locked.tfversions"
 
 # Where terraform looks for test files.
 TEST_PATTERNS = [directory + "*" + suffix for directory in ["", "tests/"] for suffix in TEST_FILES]
@@ -30,6 +31,7 @@ _EXCLUDED = [
     "plan.out",
     "tf_inventory.json",
     LOCK_FILE,
+    VERSIONS_FILE,
 ]
 _EXCLUDED_SUFFIXES = VALUES + (".bazelrc", ".env", ".tfbackend", ".tfrc", "tfplan", "tfplan.json")
 
@@ -41,6 +43,15 @@ def default_srcs():
         exclude = ["**/.terraform/**"],
         allow_empty = True,
     )
+
+def versions_files(directories):
+    """The versions files of the package's own directory, and of those other directories that are plain paths in it."""
+    plain = [name for name in directories if not any([text in "/{}/".format(name) for text in ["//", "/./", "/../", ":", "*", "?", "\\"]])]
+    return native.glob([VERSIONS_FILE] + [name + "/" + VERSIONS_FILE for name in depset(plain).to_list()], allow_empty = True)
+
+def without_versions(files):
+    """No configuration sees a versions file, even if a glob of the user's matches it."""
+    return [file for file in files if file.basename != VERSIONS_FILE]
 
 def _is_excluded(name):
     is_label = not any([character in name for character in [":", "\\", "\t", "\r", "\n"]])

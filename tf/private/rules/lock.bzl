@@ -2,7 +2,7 @@
 
 load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "launcher", "runfile")
-load(":module.bzl", "transitive")
+load(":module.bzl", "transitive", "versions_of")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -84,15 +84,17 @@ def _requirements_test_impl(ctx):
     args = ["gather", "--check", "--repair", ctx.attr.repair]
     args += ["--manifest", {"runfile": runfile(ctx.file._manifest)}]
     args += ["--modules", {"runfile": runfile(ctx.file._modules)}]
-    built = transitive([target for target in ctx.attr.srcs if TfModuleInfo in target], "built_providers")
+    modules = [target for target in ctx.attr.srcs if TfModuleInfo in target]
+    built = transitive(modules, "built_providers")
+    files = ctx.files.srcs + ctx.files.versions + [file for target in modules for file in versions_of(target[TfModuleInfo])]
     args += ["--built-provider=" + source for source in {provider.source: None for some in built for provider in some.to_list()}]
 
     # File by file: without a runfiles tree, as on Windows, a directory cannot be looked up.
-    for file in {file: None for file in [mirror_json] + ctx.files.srcs}:
+    for file in {file: None for file in [mirror_json] + files}:
         args += ["--input-name", file.short_path, "--input", {"runfile": runfile(file)}]
     args += ["--out", mirror_json.short_path] + [_below_package(ctx, "requirements", path) for path in ctx.attr.requirements]
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
-    return launcher(ctx, helper, {"args": args}, [ctx.file._manifest, ctx.file._modules, mirror_json] + ctx.files.srcs)
+    return launcher(ctx, helper, {"args": args}, [ctx.file._manifest, ctx.file._modules, mirror_json] + files)
 
 requirements_test = rule(
     implementation = _requirements_test_impl,
@@ -103,6 +105,7 @@ requirements_test = rule(
         "repair": attr.string(doc = "The command that writes the file."),
         "requirements": attr.string_list(mandatory = True, doc = "As for `providers_lock`, without patterns."),
         "srcs": attr.label_list(allow_files = True, mandatory = True, doc = "Everything that is read."),
+        "versions": attr.label_list(allow_files = True, doc = "The versions files in this package."),
     },
     doc = "Compares gathered requirements with the configurations; see `tf_requirements_test` in //tf:defs.bzl.",
     test = True,

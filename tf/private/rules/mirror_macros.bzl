@@ -2,6 +2,7 @@
 
 load("@tf_toolchains//:config.bzl", "CONFIG")
 load("//tf/private:advice.bzl", "lock_target")
+load(":files.bzl", "versions_files")
 load(":install.bzl", "providers_install")
 load(":lock.bzl", "providers_lock", "requirements_test")
 load(":rules_tf.bzl", "rules_tf_runtime")
@@ -109,6 +110,7 @@ def tf_requirements_test(
         repair = repair or "bazel run " + lock_target(CONFIG.names),
         requirements = requirements,
         tags = tags,
+        versions = versions_files([] if type(requirements) == "select" else requirements),
         **kwargs
     )
 

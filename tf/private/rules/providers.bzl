@@ -44,6 +44,7 @@ TfModuleInfo = provider(
         "tests": "list of File: The module's own test files.",
         "values": "list of File: The module's variable files.",
         "version": "string: The Terraform or OpenTofu version for the tests, or empty for the default.",
+        "versions_file": "File: Optional. The `locked.tfversions` in the module's directory, or None. It is not among the `sources`.",
     },
 )
 

@@ -48,6 +48,7 @@ func newStageCommand() *cobra.Command {
 	f.StringVar(&m.Dir, "module", "", "module directory, relative to the runfiles root")
 	f.StringVar(&files, "files", "", "list of files: a runfiles path, a tab and a path in each line")
 	f.StringVar(&mirror, "mirror", "", "list of packages, as JSON")
+	f.StringVar(&m.TopVersions, "top-versions", "", "a copy of the versions file beside mirror_json")
 	f.StringArrayVar(&built, "built-provider", nil, "a provider that Bazel has built, as JSON; repeatable")
 	f.BoolVar(&m.Tests, "tests", false, "the files have tests")
 	f.StringVar(&m.TestDir, "test-directory", "", "where they are, if not in tests")

@@ -8,11 +8,11 @@ import (
 
 // Names of what tools keep among the sources: their own directories, and state and plans.
 var (
-	toolFile   = lazyregexp.New(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$`)
+	toolFile   = lazyregexp.New(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$|^locked\.tfversions$`)
 	resultFile = lazyregexp.New(`\.tfstate((\.\d+)?\.backup)?$|(^|\.)tfplan(\.json)?$`)
 )
 
-// IsToolFile reports whether a base name is that of a working file or directory of terraform, Git or these rules.
+// IsToolFile reports whether a base name is that of a file or directory that terraform, Git or these rules keep for themselves.
 func IsToolFile(base string) bool {
 	return toolFile.MatchString(base)
 }
@@ -33,7 +33,7 @@ var ToolDirectories = []string{".bazel-tf", ".terraform", ".terragrunt-cache"}
 // tf/private/rules/files.bzl has the same names for the default of `data`.
 var (
 	neverData = lazyregexp.New(`\.tfstate|tfplan(\.json)?$|` +
-		`^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|tf_inventory\.json|BUILD(\.bazel)?)$`)
+		`^(plan\.out|\.git|\.terraform\.lock\.hcl|locked\.tfversions|MODULE\.bazel\.lock|tf_inventory\.json|BUILD(\.bazel)?)$`)
 	secretFile = lazyregexp.New(`\.(tfvars(\.json)?|tfbackend|tfrc|bazelrc|env)$|^\.(env\..*|envrc|netrc|terraformrc|tofurc)$`)
 )
 

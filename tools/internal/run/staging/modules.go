@@ -24,7 +24,9 @@ func Unpack(_ config.Record, pkg *stage.RemoteModule, dir string) error {
 
 // Locked returns the target's modules for a working directory.
 func (m *Module) Locked(dir string) *served.Locked {
-	return served.ForTarget(locate.Place{Dir: dir, Name: m.asker().Dir}, m.Root, m.Mirror, m.Tool)
+	locked := served.ForTarget(locate.Place{Dir: dir, Name: m.name()}, m.Root, m.Mirror, m.Tool)
+	locked.Records = m.records()
+	return locked
 }
 
 // Load reads the configuration in a new directory of the target's own. It unpacks the remote modules that it calls, and those that they

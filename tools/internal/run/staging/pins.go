@@ -1,13 +1,21 @@
 package staging
 
 import (
+	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/former"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // listed returns the versions of a provider in the target's providers. Needs has them in lower case.
@@ -21,32 +29,77 @@ func (m *Module) listed(r pin.Requirement, available []string) []string {
 	return versions
 }
 
-// index returns the reader of the mirror's records.
-func (m *Module) index() *pin.Index {
-	if m.indexed == nil {
-		m.indexed = m.Mirror.Index()
+// records returns the reader of the versions files. A module of another repository has none.
+func (m *Module) records() *records.Reader {
+	if m.reader == nil {
+		m.reader = records.New(m.Mirror, m.Tool, nil)
+		if m.isInWorkspace() {
+			m.reader = records.In(m.Checkout, m.Mirror, m.Tool)
+		}
 	}
-	return m.indexed
+	return m.reader
 }
 
-// asker returns the module's directory in its repository. A target runs no Terragrunt unit.
-func (m *Module) asker() pin.Asker { return pin.Asker{Dir: path.Dir(m.lockPath())} }
+func (m *Module) isInWorkspace() bool { return strings.HasPrefix(m.Dir+"/", "_main/") }
+
+// name returns the module's directory in its repository.
+func (m *Module) name() string { return path.Dir(m.lockPath()) }
+
+// CheckRecord returns why the versions of the module's directory cannot be read, such as a merge conflict.
+func (m *Module) CheckRecord() error { return m.records().Check(m.name()) }
+
+// recorded returns the versions of a provider that the directory's record has for the target, allowed or not.
+func (m *Module) recorded(r pin.Requirement) []string {
+	record, _ := m.records().Of(m.name(), former.Need{Requirement: r, Root: m.Root}) // see CheckRecord
+	return record.OfTarget(tfversions.TargetName(m.name(), m.Root), r.Source).Versions()
+}
+
+// linkVersions gives an action a Checkout with only the versions files, which the configuration must not see.
+func (m *Module) linkVersions() error {
+	m.Checkout = filepath.Join(m.Out, versionsFiles)
+	files := map[string]string{}
+	if info, err := os.Stat(m.TopVersions); err == nil && info.Size() > 0 {
+		files[path.Dir(m.Mirror.MirrorJSON)] = m.TopVersions
+	}
+	if own := m.Files[path.Join(m.Dir, tfversions.FileName)]; own != "" {
+		files[m.name()] = own
+	}
+	for dir, file := range files {
+		if err := fsutil.Link(file, filepath.Join(m.Checkout, dir, tfversions.FileName)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // providerCandidates returns the versions that the target could use, apart from its lock file.
 func (m *Module) providerCandidates(r pin.Requirement, available []provider.Version) (c pin.Candidates) {
 	for _, v := range available {
 		c.Workspace = append(c.Workspace, v.String())
 	}
-	c.Pinned = m.listed(r, c.Workspace)
-	c.Inherited = m.index().ProviderPins(m.asker(), r.Source)
-	if version := m.index().Provider(m.asker(), r); version != "" {
-		c.Entries = []pin.Entry{{Requirement: r, Version: version}}
-		return c
-	}
+	c.Pinned, c.Inherited = m.listed(r, c.Workspace), m.recorded(r)
 	for _, e := range m.Mirror.Selected {
-		c.Entries = append(c.Entries, e.Entry())
+		if !m.isGeneratedLine(e) { // a line says nothing about who uses it
+			c.Entries = append(c.Entries, e.Entry())
+		}
 	}
 	return c
+}
+
+func (m *Module) isGeneratedLine(e stage.Selection) bool {
+	return !e.IsListed && m.Mirror.MirrorJSON != "" && !m.records().IsFormer()
+}
+
+// checkSettled refuses to guess for a root without a version. Only dev may have tried the newest line, or it may have been rolled back.
+func (m *Module) checkSettled(r pin.Requirement, available []string) error {
+	fitting := slices.DeleteFunc(slices.Clone(available), func(version string) bool { return !r.Allows(version) })
+	isLine := func(e stage.Selection) bool { return e.Source == r.Source && m.isGeneratedLine(e) }
+	if m.Root == "" || len(fitting) < 2 || !slices.ContainsFunc(m.Mirror.Selected, isLine) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s has no allowed version of %s, and the mirror has %s.\n%s\n"+
+		"If locking does not read its module, add one of them to its providers attribute",
+		records.ErrUnrecorded, m.Root, pin.Short(r.Source, m.Tool), strings.Join(fitting, ", "), m.gathering())
 }
 
 // FindPinConflict returns an entry of a lock file that contradicts the target's pins, or nil. A target without any pin follows the file.
@@ -65,7 +118,8 @@ func (m *Module) FindPinConflict(lock *lockfile.DependencyLock) *lockfile.Locked
 }
 
 func (m *Module) hasPins() bool {
-	return m.index().HasProviderPins(m.asker().Dir) || pin.Lists{Providers: slices.Concat(m.Mirror.Needs, m.Listed)}.HasVersions()
+	record, _ := m.records().Of(m.name()) // see CheckRecord
+	return record != nil || pin.Lists{Providers: slices.Concat(m.Mirror.Needs, m.Listed)}.HasVersions()
 }
 
 // accepts reports whether a version is among the target's pins of a provider, or else its module's, or else is in the mirror.

@@ -48,8 +48,9 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	version, _ := provider.ParseVersion(text)
 	pkg := m.findPackage(a, version)
 	pinned := cmp.Or(required.Newest(candidates.Pinned), required.Newest(candidates.Inherited))
+	overrulesRecord := m.Root != "" && len(candidates.Pinned) == 0 // a root has set aside a file that Git does not track
 	switch {
-	case origin == pin.LockFile && pinned != "" && pinned != text && !slices.Contains(candidates.Pinned, text):
+	case origin == pin.LockFile && pinned != "" && pinned != text && !slices.Contains(candidates.Pinned, text) && !overrulesRecord:
 		return nil, fmt.Errorf("%s has %s %s, but the locked version for %s is %s.\n"+
 			"If Git does not track that file, delete it. Otherwise run: %s",
 			m.lockPath(), a.Short(m.Tool), text, cmp.Or(m.Root, m.Label), pinned, syncCommand)
@@ -63,7 +64,8 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	case pkg == nil:
 		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, c, provider.Version{}, available))
 	}
-	if err := m.noPackage(a, c, version, available); err != nil && origin == pin.Workspace {
+	if err := cmp.Or(m.noPackage(a, c, version, available), m.checkSettled(required, candidates.Workspace)); err != nil &&
+		origin == pin.Workspace {
 		return nil, err
 	}
 	if isLocked {
@@ -74,7 +76,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 }
 
 // StatePackage chooses a package of a provider that only the state may need: the version in the lock file, or else the one that
-// mirror_json has for the directory, or else the newest that the target has. It is nil if there is none.
+// the record of the directory has, or else the newest that the target has. It is nil if there is none.
 func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock) (newest *Choice) {
 	if built := m.findBuilt(a); built != nil {
 		return built
@@ -85,7 +87,7 @@ func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock)
 	for _, v := range m.Mirror.Versions(a) {
 		newest = cmp.Or(m.findPackage(a, v), newest)
 	}
-	if recorded, err := provider.ParseVersion(m.index().Provider(m.asker(), pin.OfProvider(a, provider.Any))); err == nil {
+	if recorded, err := provider.ParseVersion(cmp.Or(m.recorded(pin.OfProvider(a, provider.Any))...)); err == nil {
 		return cmp.Or(m.findPackage(a, recorded), newest)
 	}
 	return newest

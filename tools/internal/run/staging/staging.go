@@ -26,7 +26,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/serve/records"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -40,7 +41,9 @@ const (
 	archives  = "modules"
 	manifest  = "modules.json"
 
-	builtMirrors = "built" // only while Run works
+	// These exist only while Run works.
+	builtMirrors  = "built"
+	versionsFiles = "versions"
 )
 
 // Module says what to lay out, and where.
@@ -58,11 +61,14 @@ type Module struct {
 
 	TestDir string // as in config.Options
 
+	Checkout    string // the workspace, for its versions files. Run makes its own from Files and TopVersions
+	TopVersions string // a copy of the versions file beside mirror_json; it is empty if there is none
+
 	SchemaCache  bool // the files of Mirror.Schemas have been built
 	NoProviders  bool // nothing will run a provider, so the module gets no lock and no other file
 	PrivateState bool // any command may run, and none may reach the module's real state
 
-	indexed *pin.Index // of Mirror; see index
+	reader *records.Reader // see records
 }
 
 // Run lays a module out. What is wrong with the module goes into a file: the target that needs it fails, and no other.
@@ -71,16 +77,19 @@ func Run(m Module) error {
 		if path.Base(name) == stage.LockFile {
 			continue // it may have more providers, and its hashes would be compared
 		}
-		if m.inDeclaredDirectory(name) {
+		if m.inDeclaredDirectory(name) || path.Base(name) == tfversions.FileName {
 			continue
 		}
 		if err := fsutil.Link(m.Files[name], filepath.Join(m.Out, Sources, filepath.FromSlash(name))); err != nil {
 			return err
 		}
 	}
+	if err := m.linkVersions(); err != nil {
+		return err
+	}
 	problem, err := m.prepare()
-	// An unused provider must not be an input of the tests.
-	if err = errors.Join(err, os.RemoveAll(filepath.Join(m.Out, builtMirrors))); err != nil || problem == nil {
+	// Neither an unused provider nor the versions of other directories must be an input of the tests.
+	if err = errors.Join(err, os.RemoveAll(filepath.Join(m.Out, builtMirrors)), os.RemoveAll(m.Checkout)); err != nil || problem == nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(m.Out, Problem), []byte(problem.Error()+"\n"), 0o644)
@@ -99,6 +108,9 @@ func (m *Module) inDeclaredDirectory(name string) bool {
 
 // prepare adds what the module needs besides its files. A problem is the module's, and an error this program's.
 func (m *Module) prepare() (problem, err error) {
+	if problem := m.CheckRecord(); problem != nil {
+		return problem, nil
+	}
 	repository, _, _ := strings.Cut(m.Dir, "/")
 	base, dir := filepath.Join(m.Out, Sources, repository), filepath.Join(m.Out, Sources, m.Dir)
 	remote := installation{Packages: map[string]fact.ModulePackage{}}

@@ -21,6 +21,7 @@ type Change struct {
 	workspace string
 	options   config.Options
 	pins      pins
+	versions  versions
 	shrunk    map[string]string // by a package's directory, a change that may have removed files from its globs
 
 	edits map[string]buildEdit // by file, of the BUILD files that have changed in their roots and pins alone
@@ -47,11 +48,16 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 	o.Install = config.InstallNothing
 	c = &Change{
 		workspace: filepath.ToSlash(o.Base), options: o, shrunk: map[string]string{},
-		definitions: map[string]string{}, loads: map[string][]string{}, loader: config.NewLoader(o), queried: map[string]*graph.Graph{},
+		definitions: map[string]string{}, loads: map[string][]string{}, queried: map[string]*graph.Graph{},
 	}
+	if o.Remote != nil {
+		o.Remote = c.atRecordedVersion(o.Remote)
+	}
+	c.loader = config.NewLoader(o)
 	if c.diff, err = readDiff(ctx, c.workspace, revision); err != nil {
 		return nil, cmp.Or(checkBranch(ctx, c.workspace, revision), err)
 	}
+	c.compareVersionsFiles(ctx)
 	c.findShrunkPackages()
 	c.compareBuildFiles(ctx)
 	c.comparePins(ctx)
@@ -72,7 +78,7 @@ func (c *Change) describe(file string) string {
 // Select returns the affected roots, each with the first reason that was found. Dependents of affected roots are affected.
 func (c *Change) Select(g *graph.Graph) map[string]string {
 	selected, own := map[string]string{}, map[string]string{}
-	if len(c.changed)+len(c.stray) == 0 {
+	if len(c.changed)+len(c.stray)+len(c.versions.changed) == 0 {
 		return selected
 	}
 	c.values = c.allValues(g)

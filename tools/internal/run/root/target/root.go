@@ -171,6 +171,7 @@ func (in *Invocation) locate(names []string) (files []string, err error) {
 func (t *Root) locateContents() (m staging.Module, err error) {
 	m = staging.Module{
 		Tool: t.Tool, Label: t.ModuleLabel, Root: t.Label, Dir: t.Module, Listed: t.ModuleProviders, Files: map[string]string{},
+		Checkout: t.Checkout,
 	}
 	index, err := t.Launcher.Runfile(t.Mirror)
 	if err != nil {
@@ -199,7 +200,8 @@ func (t *Root) locateContents() (m staging.Module, err error) {
 			return m, err
 		}
 	}
-	return m, nil
+	err = m.CheckRecord()
+	return m, err
 }
 
 // UpstreamFile returns the variable file for the values of tfvars_from that are not sensitive.
