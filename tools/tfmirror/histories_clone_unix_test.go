@@ -66,7 +66,8 @@ func (c *workingCopy) fetch(name, content string) string {
 // index returns the mirror of with_mirror, which has each package once.
 func (c *workingCopy) index() stage.Mirror {
 	entries := c.servedMirror()
-	index := stage.Mirror{MirrorJSON: entries.MirrorJSON, Selected: entries.Selected, ModuleEntries: entries.ModuleEntries, Pins: entries.Pins}
+	index := stage.Mirror{MirrorJSON: entries.MirrorJSON, Selected: entries.Selected, ModuleEntries: entries.ModuleEntries}
+	index.Former = entries.Former
 	for _, p := range entries.Packages {
 		p.SHA256 = c.providers[p.Source+"/"+p.Version].SHA256(hostPlatform)
 		p.Signed = []string{p.SHA256}

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/records"
 )
 
 // This file has the part of TestMergeHistories that concerns each directory's commit of the Git branch.
@@ -28,12 +29,9 @@ type usedCommit struct {
 func (w *team) commitInRun(branch, dir string) string {
 	source, err := module.ParseSource(branch, provider.Terraform)
 	w.must(err)
-	mirror := w.servedMirror()
-	source = mirror.AsLocked(dir, source)
-	for _, pkg := range mirror.Modules {
-		if pkg.Source == source.Package {
-			return pkg.Package.Commit
-		}
+	call := records.Call{Dir: dir, Source: source, IsInUnit: true}
+	if pkg, _ := records.In(w.dir, w.servedMirror(), provider.Terraform).Package(call); pkg != nil {
+		return pkg.Package.Commit
 	}
 	return ""
 }

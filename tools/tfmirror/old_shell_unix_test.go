@@ -60,15 +60,3 @@ func TestShellOfAnotherRelease(t *testing.T) {
 		})
 	}
 }
-
-// What each directory wants is most of the settings of a large repository.
-func TestOnlyCommandsThatSelectVersionsNeedTheDetailsOfAShell(t *testing.T) {
-	t.Parallel()
-	l := newLaptop(t, "terraform", "/bin/echo")
-	l.env = append(l.env, "BUILD_WORKSPACE_DIRECTORY="+l.dir)
-	open := l.shell(l.line()+"--quiet --env=sh") + `rm "${TG_TF_PATH%/bin/*}"/details/*; `
-	const script = `for c in output "state list" init plan; do terraform $c >/dev/null 2>&1 && echo runs || echo fails; done`
-	if got, want := l.shell(open+script), "runs\nruns\nfails\nfails\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

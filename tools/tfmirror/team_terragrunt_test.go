@@ -44,7 +44,7 @@ func (w *team) listRequirements() {
 func (w *team) expectUnit(dir, constraint, want string) {
 	w.Helper()
 	r := pin.ParseProvider(sourceNamed("widget")+":"+constraint, provider.Terraform)
-	if got := w.servedMirror().Index().Provider(pin.Asker{Dir: dir, WithUnit: true}, r); got != want {
+	if got := w.providerInRun(dir, r); got != want {
 		w.Errorf("%s has %q, want %q\n%s", dir, got, want, w.read("providers.json"))
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/serve/records"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
@@ -44,9 +44,9 @@ func (u branchUser) expect(want, dir, command string) {
 	o := u.run(dir, strings.Fields(command)...)
 	got := "silent"
 	switch {
-	case !o.passed && strings.Contains(o.output, wrapper.ErrUnrecorded.Error()):
+	case !o.passed && strings.Contains(o.output, records.ErrUnrecorded.Error()):
 		got = "refused"
-	case !o.passed && strings.Contains(o.output, wrapper.ErrSwitchedRef.Error()):
+	case !o.passed && strings.Contains(o.output, records.ErrSwitchedRef.Error()):
 		got = "not planned"
 	case !o.passed:
 		got = "failed"
@@ -83,7 +83,7 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("warned", "excluded", "--locked terraform init")
 	bundle := t.TempDir() + "/bundle"
 	u.copy.passes(".", u.copy.exportCommand(bundle)...)
-	u.copy.stops(wrapper.ErrUnrecorded, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
+	u.copy.stops(records.ErrUnrecorded, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
 		bundle+"/with_mirror", "--locked", "terraform", "plan")
 
 	u.lock(0)

@@ -11,8 +11,8 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/records"
 	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
@@ -60,7 +60,7 @@ func (c trial) passes(o observation) observation {
 func (c trial) isRefused(dir string, scripts ...string) {
 	c.Helper()
 	for _, script := range scripts {
-		if o := c.runLocked(dir, script); o.passed || !strings.Contains(o.output, wrapper.ErrUnrecorded.Error()) {
+		if o := c.runLocked(dir, script); o.passed || !strings.Contains(o.output, records.ErrUnrecorded.Error()) {
 			c.Errorf("%s in %s is not refused:\n%s", script, dir, o.output)
 		}
 	}

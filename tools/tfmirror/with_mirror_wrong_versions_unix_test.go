@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/wrapper"
 )
 
 // newTrialWithBystanders is newTrial with a third directory. dev is between prod, which is behind, and next, which is ahead.
@@ -47,7 +46,7 @@ func TestRenamedDirectoryIsNotPlannedWithAnotherVersion(t *testing.T) {
 	c := newTrialWithBystanders(t)
 	c.git("mv", "dev", "test")
 	c.write("dev/.terraform/environment", "default") // Git leaves ignored files behind
-	c.isNotPlanned(wrapper.ErrMayBeRenamed, "test")
+	c.plansWith("test", "1.1.0")
 	c.root("excluded", "demo", "~> 1.0", "subnet", "~> 1.0")
 	for dir, version := range map[string]string{"prod": "1.0.0", "next": "1.2.0", "excluded": "1.0.0"} {
 		c.plansWith(dir, version)

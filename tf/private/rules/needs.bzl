@@ -75,41 +75,6 @@ def mirror_of(ctx):
     """The TfMirrorInfo with what a target needs."""
     return ctx.attr._mirror[0][TfMirrorInfo]
 
-def _leaves_choice(names, source):
-    """Whether a target's lists leave it to the lock which version of a source the target has, or each of its calls."""
-    source = _normalize(source)
-    if EVERYTHING in names or source in names:
-        return True
-    return len([name for name in names if name.startswith(source + "/")]) > 1
-
-def _needs_module_entry(names, source):
-    """Only with_mirror, which has the whole mirror, asks which directories call a Git source."""
-    if source.startswith("git::"):
-        return EVERYTHING in names
-    return ALL_MODULES in names or _leaves_choice(names, source)
-
-def needed_entries(names, providers, modules):
-    """The entries of the lock as a target's index has them.
-
-    Who wants an entry tells which version a directory has. That changes with each new directory, and the index is an input of every
-    staged module. So a target that lists its version does not get it.
-
-    Args:
-        names: what the target needs, as in NeedsInfo.
-        providers: dicts of `source`, `constraint`, `version`, `listed` and `wanted_by`.
-        modules: dicts of `source`, `constraint` and `wanted_by`. Those of Git sources also have `listed`.
-
-    Returns:
-        A dict of `module_entries` and `selected`.
-    """
-    return {
-        "module_entries": [entry for entry in modules if _needs_module_entry(names, entry["source"])],
-        "selected": [
-            entry if _leaves_choice(names, entry["source"]) else {key: entry[key] for key in ["constraint", "source", "version"]}
-            for entry in providers
-        ],
-    }
-
 # buildifier: disable=unnamed-macro
 def if_needed(names, value, otherwise):
     """A select() for the hub.

@@ -4,7 +4,7 @@
 //
 //  1. The version in a lock file that is the user's: the directory's own, or else that of a unit's local source.
 //  2. The version that the lock has for the directory.
-//  3. That of the lock's entry with the same constraint.
+//  3. The one that the next lock would select, or else that of the lock's entry with the same constraint.
 //  4. That of an allowed entry which the user wrote.
 //  5. The newest allowed one in the mirror.
 //
@@ -24,8 +24,10 @@ type Facts struct {
 	Required pin.Requirement
 	Mirrored []string // the versions that have a package
 	Locked   []string // the version that the lock has for the directory; several if its roots disagree
-	Matching string   // the version of the entry with the required constraint
+	Matching string   // the version that the next lock would select, or else that of the entry with the required constraint
 	Listed   []string // those of the entries that the user wrote
+
+	LacksBlock bool // the source is locked for other directories, and neither a block nor a hand-written entry covers this one
 
 	Present   string // the version in the directory's lock file, or of its copy of the module
 	Owner     Owner  // of that file
@@ -110,9 +112,6 @@ func (f Facts) Allowed() []string {
 
 // IsGuess reports whether a choice was one of several, among which the lock could not decide.
 func (f Facts) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
-
-// IsAmbiguous reports whether a new checkout would have to guess, whichever version an earlier init has left in this one.
-func (f Facts) IsAmbiguous() bool { return f.IsGuess(Fresh(f)) }
 
 // Departure returns the version that a new checkout would get, if a choice may be another one only because of the directory's past.
 func (f Facts) Departure(c Choice) (version string, departs bool) {

@@ -2,7 +2,6 @@ package served_test
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"testing"
 
@@ -80,23 +79,5 @@ func TestFrozenStampWithNext(t *testing.T) {
 		}
 		b.wantFile("m/main.tf", "# 2.0.0")
 		b.wantFile("m/key.pem", "written by the module")
-	}
-}
-
-// An upgrade of the rules replaces the helper under an open shell, whose index has no module_entries if commit 41411a2c wrote it.
-func TestIndexOfAnEarlierShell(t *testing.T) {
-	for index, unrecorded := range map[string]int{
-		`{"mirror_json": "providers.json"}`:                       0,
-		`{"mirror_json": "providers.json", "module_entries": []}`: 1,
-	} {
-		b := newBed(t, provider.Terraform)
-		b.must(json.Unmarshal([]byte(index), &b.mirror))
-		b.publish("1.0.0", "1.1.0")
-		b.lock(net+" ~> 1.0", net+" 1.0.0")
-		b.write("main.tf", call("m", net, "~> 1.0"))
-		if result := b.serve(unrecorded, "init"); len(result.Ambiguous) != unrecorded {
-			t.Errorf("%s: %d ambiguous calls, want %d", index, len(result.Ambiguous), unrecorded)
-		}
-		b.wantFile("m/main.tf", "# 1.1.0")
 	}
 }

@@ -1,6 +1,7 @@
 package served
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,6 +84,12 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 	}
 	if err := errors.Join(append(problems, errRead)...); err != nil {
 		return i, err
+	}
+	if run.Plans {
+		_, errSwitch := l.Records.CheckBranches(i.Calls, true)
+		if err := cmp.Or(errSwitch, l.CheckTrials("", i.Calls)); err != nil {
+			return i, err
+		}
 	}
 	for _, r := range w.served {
 		s, dir := w.dir.stamps[r.Key], w.dir.packageDir(r.Key)

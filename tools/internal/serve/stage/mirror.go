@@ -12,7 +12,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Mirror is what there is of providers for the target platform, and of remote modules.
@@ -23,7 +22,6 @@ type Mirror struct {
 	Modules        []RemoteModule  `json:"modules"`
 	RefusedModules []RefusedModule `json:"refused_modules"`
 	Needs          []string        `json:"needs"` // the target's `providers` and `remote_modules`
-	Pins           []Pin           `json:"pins"`
 	Selected       []Selection     `json:"selected"`
 	ModuleEntries  []ModuleEntry   `json:"module_entries"`
 	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
@@ -40,27 +38,14 @@ type Selection struct {
 	Source     string `json:"source"` // host/namespace/type
 	Constraint string `json:"constraint"`
 	Version    string `json:"version"`
-
-	// The index of a target that lists its version of the source lacks these.
-
-	IsListed bool              `json:"listed"` // the user wrote the entry, in MODULE.bazel or in mirror_json
-	WantedBy []wantedby.Reason `json:"wanted_by"`
+	IsListed   bool   `json:"listed"` // the user wrote the entry, in MODULE.bazel or in mirror_json
 }
 
-// ModuleEntry is an entry for a remote module. Its version is that of the RemoteModule with the constraint. Only the index of the whole
-// mirror has the entries of Git sources.
+// ModuleEntry is an entry for a remote module. Its version is that of the RemoteModule with the constraint.
 type ModuleEntry struct {
-	Source     string            `json:"source"` // as in RemoteModule
-	Constraint string            `json:"constraint"`
-	WantedBy   []wantedby.Reason `json:"wanted_by"`
-	IsListed   bool              `json:"listed,omitempty"` // the user wrote the entry; set only for a Git source
-}
-
-// Pin is a version that mirror_json records for some targets.
-type Pin struct {
-	Source   string            `json:"source"` // with its host
-	Version  string            `json:"version"`
-	WantedBy []wantedby.Reason `json:"wanted_by"`
+	Source     string `json:"source"` // as in RemoteModule
+	Constraint string `json:"constraint"`
+	IsListed   bool   `json:"listed"` // as in Selection
 }
 
 // Package is one unpacked package.

@@ -45,8 +45,6 @@ func record(t *testing.T) Record {
 	return r
 }
 
-func nobody(string) bool { return false }
-
 func TestCheck(t *testing.T) {
 	lockWith := func(from, to string) files { return files{bazelLockfile: strings.ReplaceAll(locked, from, to)} }
 	for name, c := range map[string]struct {
@@ -66,16 +64,16 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := record(t)
-			if err := r.Check(checkout(t, t.TempDir(), c.changes), nobody); !errors.Is(err, c.want) {
+			if err := r.Check(checkout(t, t.TempDir(), c.changes)); !errors.Is(err, c.want) {
 				t.Errorf("a worktree with the change: %v, want %v", err, c.want)
 			}
 			checkout(t, r.Workspace, c.changes)
 			for place, dir := range map[string]string{"the checkout": r.Workspace, "no checkout": "", "an unrelated one": t.TempDir()} {
-				if err := r.Check(dir, nobody); !errors.Is(err, c.want) {
+				if err := r.Check(dir); !errors.Is(err, c.want) {
 					t.Errorf("%s: %v, want %v", place, err, c.want)
 				}
 			}
-			if err := r.Check(checkout(t, t.TempDir(), nil), nobody); err != nil {
+			if err := r.Check(checkout(t, t.TempDir(), nil)); err != nil {
 				t.Errorf("a worktree without the change: %v", err)
 			}
 		})
@@ -84,7 +82,7 @@ func TestCheck(t *testing.T) {
 
 func TestRescueCommandCanBePasted(t *testing.T) {
 	dir := checkout(t, filepath.Join(t.TempDir(), "$HOME"), files{bazelLockfile: "<<<<<<< HEAD\n=======\n>>>>>>> main\n"})
-	err := record(t).Check(dir, nobody)
+	err := record(t).Check(dir)
 	if want := "--detach '" + dir + "-rescue'"; !errors.Is(err, ErrStale) || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want a command that ends with %s", err, want)
 	}
@@ -92,51 +90,17 @@ func TestRescueCommandCanBePasted(t *testing.T) {
 
 func TestNothingToCompare(t *testing.T) {
 	r := record(t)
-	if err := (Record{}).Check(r.Workspace, nobody); err != nil {
+	if err := (Record{}).Check(r.Workspace); err != nil {
 		t.Errorf("without a record: %v", err)
 	}
-	if err := r.Check(checkout(t, r.Workspace, files{bazelLockfile: "", "providers.json": "", "team/more.json": ""}), nobody); err != nil {
+	if err := r.Check(checkout(t, r.Workspace, files{bazelLockfile: "", "providers.json": "", "team/more.json": ""})); err != nil {
 		t.Errorf("on a branch that locks nothing: %v", err)
 	}
 	if err := os.RemoveAll(r.Workspace); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Check("", nobody); err != nil {
+	if err := r.Check(""); err != nil {
 		t.Errorf("without the checkout: %v", err)
-	}
-}
-
-func TestOnlyTheEntriesOfADirectoryCount(t *testing.T) {
-	entries := func(more string) files {
-		return files{"team/more.json": `[{"entry": "a/a", "wanted_by": ["app/main.tf: any version"]}` + more + "]"}
-	}
-	for reason, want := range map[string]string{
-		`"app/versions.tf: any version"`:          "",
-		`"new/main.tf: any version"`:              "team/new",
-		`"new: module.net: main.tf: any version"`: "team/new",
-		`"new/terragrunt.hcl"`:                    "team/new",
-		`"pin of team/app"`:                       "team/app",
-		`"pin of team/app/terragrunt.hcl"`:        "team/app",
-		`"state of team/new: until --prune"`:      "team/new",
-		`"pin of //team:prod: module.net"`:        "//team:prod",
-	} {
-		changed := entries(`, {"entry": "a/a", "wanted_by": [` + reason + "]}")
-		for _, order := range [][]files{{entries(""), changed}, {changed, entries("")}} {
-			r, err := Take(checkout(t, t.TempDir(), order[0]), extension, []string{"team/more.json"})
-			if err != nil {
-				t.Fatal(err)
-			}
-			checkout(t, r.Workspace, order[1])
-			for _, holder := range []string{"team/app", "team/new", "//team:prod"} {
-				if err := r.Check("", func(h string) bool { return h == holder }); errors.Is(err, ErrStale) != (holder == want) {
-					t.Errorf("%s in %s: %v", reason, holder, err)
-				}
-			}
-			r.Files[1].Holders = nil // as for a file that could not be parsed
-			if err := r.Check("", nobody); !errors.Is(err, ErrStale) {
-				t.Errorf("%s without holders: %v", reason, err)
-			}
-		}
 	}
 }
 
@@ -144,7 +108,7 @@ func TestConflictAdvisesAWorktree(t *testing.T) {
 	for _, name := range []string{bazelLockfile, "providers.json", "MODULE.bazel"} {
 		r := record(t)
 		checkout(t, r.Workspace, files{name: "<<<<<<< a\n=======\n>>>>>>> b\n", "team/more.json": `["c/c"]`})
-		if err := r.Check("", nobody); !errors.Is(err, ErrStale) || !strings.Contains(err.Error(), "git worktree add") {
+		if err := r.Check(""); !errors.Is(err, ErrStale) || !strings.Contains(err.Error(), "git worktree add") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -6,25 +6,23 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // devIsAhead writes the stacks dev, "qa [1]" and prod in live. Only prod has the shared commit of main.
 func (b *bed) devIsAhead() (words map[string]string) {
 	b.lock(mainPackage, "", ownFiles("shared"))
-	b.lock(module.AtCommit(mainPackage, someCommit), "", ownFiles("ahead"))
-	pin := stage.Pin{Source: mainPackage, Version: someCommit}
+	b.lock(module.AtCommit(mainPackage, someCommit), "", ownFiles("ahead")).Commit = someCommit
 	words = map[string]string{"dev": "ahead", "qa [1]": "ahead", "prod": "shared"}
 	for name, word := range words {
 		b.stack("live/"+name, "main")
 		if word == "ahead" {
-			pin.WantedBy = append(pin.WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: "live/" + name + "/.terragrunt-stack/a"})
+			b.record("live/"+name, map[string]tfversions.Block{"a": recordstest.Module(mainPackage, someCommit)})
 		}
 	}
-	b.mirror.Pins = []stage.Pin{pin}
 	return words
 }
 

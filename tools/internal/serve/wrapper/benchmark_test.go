@@ -16,15 +16,15 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // BenchmarkNothingDiffers measures what the wrapper adds to a command in a current directory, with a tool that does nothing. Each of 1,000
-// directories has its own pins, and calls the module in VPC_MODULE, a checkout of terraform-aws-modules/terraform-aws-vpc.
+// directories has its own versions, and calls the module in VPC_MODULE, a checkout of terraform-aws-modules/terraform-aws-vpc.
 // With strace, it also counts system calls. BASELINE_HELPER adds the tfmirror of another commit.
 func BenchmarkNothingDiffers(b *testing.B) {
 	const aws, vpc, version = "registry.terraform.io/hashicorp/aws", "registry.terraform.io/terraform-aws-modules/vpc/aws", "6.99.0"
@@ -44,15 +44,12 @@ func BenchmarkNothingDiffers(b *testing.B) {
 		MirrorJSON: "providers.json",
 		Modules:    []stage.RemoteModule{{Source: vpc, Version: version, Package: pack(b, archive, files)}},
 		Selected:   []stage.Selection{{Source: aws, Version: version}},
-		Pins:       []stage.Pin{{Source: aws, Version: version}, {Source: vpc, Version: version}},
 	}
 	for i := range 1000 {
 		dir := fmt.Sprint("live/", i)
 		write("repo/"+dir+"/main.tf", moduletest.Call("vpc", vpc, "~> 6.0"))
 		write("repo/"+dir+"/terragrunt.hcl", "")
-		index.Selected[0].WantedBy = append(index.Selected[0].WantedBy, wantedby.Reason{Place: dir + "/main.tf"})
-		index.Pins[0].WantedBy = append(index.Pins[0].WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: dir})
-		index.Pins[1].WantedBy = append(index.Pins[1].WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: dir, Detail: "module.vpc"})
+		recordstest.Write(b, filepath.Join(top, "repo", dir), recordstest.Provider(aws, version), recordstest.Module(vpc, version))
 	}
 	text, _ := json.Marshal(index)
 	write("repo/providers.json", string(text))

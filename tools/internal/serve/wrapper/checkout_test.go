@@ -11,8 +11,8 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -46,6 +46,8 @@ func newCheckout(b *bed) checkout {
 		w.flags = append(w.flags, "--archive", archive)
 		signed := []string{strings.Repeat("a", 64), strings.Repeat("b", 64)}
 		w.index.Packages = append(w.index.Packages, stage.Package{Source: source("demo"), Version: version, Signed: signed})
+		w.index.Selected = append(w.index.Selected, stage.Selection{Source: source("demo"), Constraint: version, Version: version})
+		w.index.ModuleEntries = append(w.index.ModuleEntries, stage.ModuleEntry{Source: netModule, Constraint: version})
 	}
 	w.write("main.tf", usesNet)
 	w.git("init", "--template=", top)
@@ -64,12 +66,14 @@ func (b *bed) git(args ...string) {
 
 // pull has the lock give live a version of both the provider and the module.
 func (w checkout) pull(version string) {
-	w.index.Pins = []stage.Pin{
-		{Source: source("demo"), Version: version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "live"}}},
-		{Source: netModule, Version: version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "live", Detail: "module.net"}}},
-	}
-	w.must(fsutil.SaveJSON(filepath.Join(w.top, "providers.json"), w.index.Pins))
+	w.lock(version, version)
+	w.must(fsutil.SaveJSON(filepath.Join(w.top, "providers.json"), []string{version}))
 	w.saveIndex()
+}
+
+// lock writes the versions file of live.
+func (w checkout) lock(demo, net string) {
+	recordstest.Write(w.T, filepath.Join(w.top, "live"), recordstest.Provider(source("demo"), demo), recordstest.Module(netModule, net))
 }
 
 // lockedDemo returns the version of demo in the directory's lock file.

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -63,8 +64,8 @@ func newUnfetchedBed(t *testing.T) *bed {
 	}
 	b.must(fsutil.SaveJSON(b.home+"/execroot/index.json", object{
 		"deferred": object{"modules": modules, "packages": packages},
-		"pins":     []object{{"source": address("c"), "version": "1.0.0", "wanted_by": []string{"pin of live: ~> 1.0"}}},
 	}))
+	recordstest.Write(t, b.path("."), recordstest.Module(address("c"), "1.0.0"))
 	const extension = "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories"
 	b.must(fsutil.SaveJSON(b.home+"/MODULE.bazel.lock", object{"facts": object{extension: facts}}))
 	b.write("main.tf", moduletest.Call("a", address("a"), "~> 1.0")+`module "own" { source = "./own" }`)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -14,9 +14,8 @@ func TestInitAdvisesUpgradingAProviderThatLacksThePlatform(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, provider.Terraform)
 	b.index.MirrorJSON = "providers.json"
-	b.index.Selected = []stage.Selection{
-		{Source: source("mac"), Constraint: "~> 1.0", Version: "1.0.0", WantedBy: []wantedby.Reason{wantedby.Parse("live/main.tf: ~> 1.0")}},
-	}
+	b.index.Selected = []stage.Selection{{Source: source("mac"), Constraint: "1.0.0", Version: "1.0.0"}}
+	recordstest.Write(t, b.path("."), recordstest.Provider(source("mac"), "1.0.0"))
 	b.index.Refused = []stage.Refusal{{Source: source("mac"), Version: "1.0.0", LacksPlatform: true, Reason: "REASON"}}
 	b.saveIndex()
 	b.write("../MODULE.bazel", "")

@@ -1,0 +1,133 @@
+package records_test
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+const (
+	branch = "git::https://git.acme.dev/dns.git?ref=main"
+	net    = "registry.terraform.io/acme/net/aws"
+)
+
+var plain, ahead, gone = strings.Repeat("a", 40), strings.Repeat("b", 40), strings.Repeat("c", 40)
+
+// mirror has net, and two commits of the branch.
+var mirror = stage.Mirror{
+	MirrorJSON: "providers.json",
+	Modules: []stage.RemoteModule{
+		{Source: branch, Package: fact.ModulePackage{Commit: plain}},
+		{Source: module.AtCommit(branch, ahead), Package: fact.ModulePackage{Commit: ahead}},
+		{Source: net, Version: "1.0.0"},
+	},
+	ModuleEntries: []stage.ModuleEntry{{Source: branch}, {Source: net, Constraint: "1.0.0"}},
+}
+
+func recordOf(blocks ...tfversions.Block) *tfversions.Record {
+	return &tfversions.Record{Blocks: blocks}
+}
+
+func onBranch(commit string) *tfversions.Record { return recordOf(recordstest.Module(branch, commit)) }
+
+// readerOf has no checkout if next is nil.
+func readerOf(own *tfversions.Record, next *records.Forecast) *records.Reader {
+	r := records.New(mirror, provider.Terraform, func(string) (*tfversions.Record, error) { return own, nil })
+	if next != nil {
+		r.NextLock = func(string) (records.Forecast, error) { return *next, nil }
+	}
+	return r
+}
+
+func callOf(dir, source string) records.Call {
+	parsed, _ := module.ParseSource(source, provider.Terraform)
+	return records.Call{Dir: dir, Source: parsed}
+}
+
+func TestCommitOfABranch(t *testing.T) {
+	removed := onBranch(ahead)
+	removed.Blocks[0].State = tfversions.Removed
+	covered := &records.Forecast{IsCovered: true, Record: onBranch(ahead)}
+	for name, c := range map[string]struct {
+		own        *tfversions.Record
+		next       *records.Forecast
+		onlyLocked bool
+		want       string
+		err        error
+	}{
+		"under the plain name":   {own: onBranch(plain), want: plain},
+		"under its own name":     {own: onBranch(ahead), want: ahead},
+		"restored":               {own: onBranch(gone), next: covered, err: records.ErrLacking},
+		"restored in a copy":     {own: onBranch(gone), err: records.ErrLacking},
+		"excluded, with a file":  {own: onBranch(gone), next: &records.Forecast{}, want: plain},
+		"excluded, plain unused": {next: &records.Forecast{InUse: onBranch(ahead).Blocks}, want: ahead},
+		"returning call":         {own: removed, want: ahead},
+		"new":                    {next: covered, want: ahead},
+		"new, under --locked":    {next: covered, onlyLocked: true, err: records.ErrUnrecorded},
+		"new, in a copy":         {err: records.ErrUnrecorded},
+		"perhaps renamed":        {next: &records.Forecast{IsCovered: true, UnclearMove: errors.New("moved?")}, err: records.ErrUnrecorded},
+	} {
+		r := readerOf(c.own, c.next)
+		r.OnlyLocked = c.onlyLocked
+		pkg, err := r.Package(callOf("dev", branch))
+		if !errors.Is(err, c.err) || err == nil && pkg.Package.Commit != c.want {
+			t.Errorf("%s: got %+v and %v, want %q and %v", name, pkg, err, c.want, c.err)
+		}
+	}
+}
+
+func TestSwitchToABranchStopsOnlyAPlan(t *testing.T) {
+	usesNet, covered := recordOf(recordstest.Module(net, "1.0.0")), &records.Forecast{IsCovered: true}
+	for name, c := range map[string]struct {
+		own       *tfversions.Record
+		next      *records.Forecast
+		callsNet  bool
+		isRefused bool
+	}{
+		"from a registry":         {own: usesNet, next: covered, isRefused: true},
+		"in a target":             {own: usesNet, isRefused: true},
+		"from an unlocked source": {own: &tfversions.Record{IsUnlocked: true}, next: covered, isRefused: true},
+		"a further call":          {own: usesNet, next: covered, callsNet: true},
+		"a new directory":         {next: covered},
+		"an excluded directory":   {own: usesNet, next: &records.Forecast{}},
+	} {
+		calls := []records.Call{callOf("dev", branch)}
+		if c.callsNet {
+			calls = append(calls, callOf("dev", net))
+		}
+		for _, plans := range []bool{true, false} {
+			warning, err := readerOf(c.own, c.next).CheckBranches(calls, plans)
+			if errors.Is(err, records.ErrSwitchedRef) != (c.isRefused && plans) || (warning != "") != (err == nil && c.next != nil) {
+				t.Errorf("%s, with plans = %t: got %q and %v", name, plans, warning, err)
+			}
+		}
+	}
+}
+
+func TestOwnFileWinsOverAFormerLock(t *testing.T) {
+	top, m := t.TempDir(), mirror
+	m.Former = []byte(`[{"module": "` + branch + `", "wanted_by": ["dev/main.tf: module.a", "prod/main.tf: module.a", "qa/main.tf: module.a"]},
+		{"branch": "` + branch + `", "commit": "` + ahead + `", "wanted_by": ["pin of dev", "pin of qa"]}]`)
+	recordstest.Write(t, filepath.Join(top, "qa"), recordstest.Module(branch, plain))
+	var got []string
+	for _, dir := range []string{"dev", "prod", "qa", "../copy"} {
+		pkg, err := records.In(top, m, provider.Terraform).Package(callOf(dir, branch))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, pkg.Package.Commit)
+	}
+	if want := []string{ahead, plain, plain, plain}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
