@@ -12,7 +12,6 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
@@ -66,7 +65,7 @@ func (w *branchTeam) expectCommits(want string, pinned ...string) {
 	w.Helper()
 	var view struct{ Roots []resolution.Tree }
 	w.must(json.Unmarshal([]byte(w.lock(0, "--tree", "--json")), &view))
-	var got, pins []string
+	var got []string
 	for _, tree := range view.Roots {
 		tree.Walk(func(n, _ *resolution.Node) {
 			if n.Kind == fact.OfModule && strings.Contains(n.Source, "ref=main") {
@@ -76,15 +75,6 @@ func (w *branchTeam) expectCommits(want string, pinned ...string) {
 		})
 	}
 	w.expectSame("commits", want, strings.Join(slices.Compact(got), " "))
-	file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
-	w.must(err)
-	for _, item := range file.Select(mirrorjson.Item.IsBranchPin) {
-		for _, reason := range item.WantedBy {
-			pins = append(pins, reason.Place)
-		}
-	}
-	slices.Sort(pins)
-	w.expectSame("pins", pinned, pins)
 	w.lock(0, "--check")
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -46,19 +45,9 @@ func newBranchCatalogTeam(t *testing.T) *catalogTeam {
 // expectStack compares the pinned commit of all that a stack generates, and the version of widget in its units.
 func (w *catalogTeam) expectStack(file, commit, version string, moreUnits ...string) {
 	w.Helper()
-	list, err := mirrorjson.Parse([]byte(w.read("providers.json")))
-	w.must(err)
-	pinned := map[string]string{}
-	for _, item := range list.Select(mirrorjson.Item.IsPin) {
-		for _, reason := range item.WantedBy {
-			if item.Module == catalogBranch {
-				pinned[reason.Place] = item.Version
-			}
-		}
-	}
 	for _, name := range append(moreUnits, "db", "env", "env/.terragrunt-stack/net") {
 		dir := path.Join(path.Dir(file), ".terragrunt-stack", name)
-		w.expectSame("pin of "+dir, commit, pinned[dir])
+		w.expectSame("commit of "+dir, []string{commit}, w.recordOf(dir).All().Of(catalogBranch).Versions())
 		if name != "env" {
 			w.expectUnit(dir, version, version)
 		}

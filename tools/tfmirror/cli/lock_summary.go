@@ -20,7 +20,7 @@ const maxSummary = 1_000_000
 // appendSummary writes a line for each change of each directory.
 func appendSummary(name string, r *syncer.LockReport, tool provider.Tool) error {
 	isForgotten := r.IsForgotten && len(r.Differences) > 0 // so its changes are not in the commit
-	warnings := slices.Clone(r.Unreported)
+	var warnings []string
 	for _, warning := range r.NewSigners {
 		warnings = append(warnings, strings.Split(warning, "\n")...)
 	}

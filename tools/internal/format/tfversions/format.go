@@ -132,3 +132,21 @@ func joinRef(source, ref string) string {
 	slices.Sort(arguments)
 	return address + "?" + strings.Join(arguments, "&")
 }
+
+// Equal reports whether two files would be formatted alike.
+func (f File) Equal(other File) bool {
+	return maps.EqualFunc(f, other, func(a, b *Record) bool {
+		isSame := a.ID == b.ID && a.Role == b.Role && a.IsUnlocked == b.IsUnlocked
+		return isSame && a.Blocks.Equal(b.Blocks) && a.Unit.Equal(b.Unit) && maps.EqualFunc(a.Targets, b.Targets, Blocks.Equal)
+	})
+}
+
+// HasRival reports whether a conflict is still undecided, which the text of the file cannot express.
+func (f File) HasRival() bool {
+	for _, r := range f {
+		if slices.ContainsFunc(r.Parts(), func(b Block) bool { return b.Rival != "" }) {
+			return true
+		}
+	}
+	return false
+}

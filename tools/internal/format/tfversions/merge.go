@@ -9,6 +9,9 @@ import (
 // Merge resolves a conflict. For each directory, source and call, the side that has changed the version wins, even with a downgrade. If
 // both have changed it, the block gets a Rival, and locking takes the newer allowed one. base is nil if it is unknown.
 func Merge(base, ours, theirs File) File {
+	base, ours, theirs = maps.Clone(base), maps.Clone(ours), maps.Clone(theirs)
+	followRenames(base, ours, theirs)
+	followRenames(base, theirs, ours)
 	merged := File{}
 	for _, dir := range keysOf(ours, theirs) {
 		b, o, t := cmp.Or(base[dir], &Record{}), ours[dir], theirs[dir]
@@ -95,4 +98,21 @@ func (all Blocks) at(site string) Block {
 		}
 	}
 	return Block{}
+}
+
+// followRenames gives the sections that one side has renamed their new names in the base and on the other side.
+func followRenames(base, side, other File) {
+	added := map[string]string{} // by id
+	for dir, r := range side {
+		if base[dir] == nil && other[dir] == nil {
+			added[r.ID] = dir
+		}
+	}
+	for _, old := range slices.Collect(maps.Keys(base)) {
+		if now := added[base[old].ID]; now != "" && side[old] == nil && other[old] != nil {
+			base[now], other[now] = base[old], other[old]
+			delete(base, old)
+			delete(other, old)
+		}
+	}
 }

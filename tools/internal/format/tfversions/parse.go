@@ -151,7 +151,7 @@ func (p *parser) block(block *hclsyntax.Block) Block {
 	}
 	switch {
 	case block.Type == "provider":
-		p.allowOnly(body, "version", marks[Kept])
+		p.allowOnly(body, "version", marks[Kept], marks[Removed])
 		a, err := provider.ParseAddress(b.Source, p.tool)
 		if err != nil {
 			p.fail(block.TypeRange, "expected the source of a provider")

@@ -56,7 +56,7 @@ type State int
 const (
 	Required State = iota
 	Kept           // only the state may need the provider
-	Removed        // nothing calls the module. It needs no package, and has its version again if the call returns
+	Removed        // its call or its generated unit is gone. It needs no package, and has its version again if that returns
 )
 
 // Block is one version of a provider or module.
@@ -94,10 +94,18 @@ func (r *Record) OfUnit(source string, allows func(version string) bool) Blocks 
 
 // OfTarget returns the blocks that count for a source in a root target.
 func (r *Record) OfTarget(name, source string) Blocks {
-	if r != nil && len(r.Targets[name].Of(source)) > 0 {
-		return r.Targets[name].Of(source)
+	if own := r.OfOwnTarget(name, source); len(own) > 0 {
+		return own
 	}
 	return r.All().Of(source)
+}
+
+// OfOwnTarget is OfTarget without the blocks of the directory.
+func (r *Record) OfOwnTarget(name, source string) Blocks {
+	if r == nil {
+		return nil
+	}
+	return r.Targets[name].Of(source)
 }
 
 // TargetName returns the key of a label in Record.Targets. A label in the directory's own package omits that package, so that it

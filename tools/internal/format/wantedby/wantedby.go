@@ -1,10 +1,7 @@
-// Package wantedby has the elements of wanted_by, which say why a mirror_json file has an entry. They are stored as text for people:
+// Package wantedby has the elements of wanted_by, which say why an entry is needed. They are text for people:
 //
 //	live/main.tf: ~> 3.1             a file requires a provider
 //	live/main.tf: module.net         a file calls a remote module
-//	pin of //live:prod: module.net   a root module or a directory keeps a version
-//	state of //live:prod             only the state of a root module may still need a provider
-//	state of live: until --prune     likewise for a directory or unit under a pattern
 package wantedby
 
 import (
@@ -16,43 +13,19 @@ import (
 	"rules_tf_mirror/tools/internal/support/once"
 )
 
-// Kind is the kind of a Reason.
-type Kind int
-
-// The values of Kind.
-const (
-	Required Kind = iota // follows from the configurations
-	Pin
-	State
-)
-
-var prefixes = [...]string{Required: "", Pin: "pin of ", State: "state of "}
-
 const separator = ": "
 
 // Reason is one element of wanted_by.
 type Reason struct {
-	Kind Kind
-	// Place is a file, relative to mirror_json. For Pin and State it is a label, or a directory of the workspace.
+	// Place is a file, relative to mirror_json.
 	Place string
-	// Detail is a constraint, a module call, or the calls that lead to a constraint. The pin of a provider has none.
+	// Detail is a constraint, a module call, or the calls that lead to a constraint.
 	Detail string
 }
 
-// KeptFor returns the reason of a provider that a directory or unit no longer requires.
-func KeptFor(dir string) Reason { return Reason{Kind: State, Place: dir, Detail: "until --prune"} }
-
-// IsKept reports whether KeptFor has made the reason.
-func (r Reason) IsKept() bool { return r == KeptFor(r.Place) }
-
 // Parse reverses String. Every text is a Reason.
 func Parse(text string) (r Reason) {
-	for _, kind := range []Kind{Pin, State} {
-		if strings.HasPrefix(text, prefixes[kind]) {
-			r.Kind = kind
-		}
-	}
-	r.Place = strings.TrimPrefix(text, prefixes[r.Kind])
+	r.Place = text
 	if place, detail, _ := strings.Cut(r.Place, separator); detail != "" {
 		r.Place = place
 		r.Detail = detail
@@ -63,9 +36,9 @@ func Parse(text string) (r Reason) {
 // String returns the text that is stored and printed.
 func (r Reason) String() string {
 	if r.Detail == "" {
-		return prefixes[r.Kind] + r.Place
+		return r.Place
 	}
-	return prefixes[r.Kind] + r.Place + separator + r.Detail
+	return r.Place + separator + r.Detail
 }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -90,7 +63,7 @@ func (r Reason) Then(step string) Reason {
 	return r
 }
 
-// Directory returns that of the file which a Required reason names. base is the directory of its mirror_json.
+// Directory returns that of the file which the reason names. base is the directory of its mirror_json.
 func (r Reason) Directory(base string) string { return path.Join(base, path.Dir(r.Place)) }
 
 // IsBelow reports whether the reason lies in an installed module, or in one that it calls. call ends with that module's address.
@@ -114,9 +87,6 @@ var withoutName = once.Memoize(func(file string) string { return sourceName.Repl
 // ByDirectory returns the reason with "*" for the name of its configuration file. The tools read a directory as a whole, so reasons are
 // compared in this form: renaming a file, or moving a block into another, changes no requirement.
 func (r Reason) ByDirectory() Reason {
-	if r.Kind != Required {
-		return r
-	}
 	if place := withoutName(r.Place); place != r.Place {
 		r.Place = place
 	} else if file, rest, hasRest := strings.Cut(r.Detail, separator); hasRest { // the file of a Terragrunt unit comes first
@@ -128,17 +98,16 @@ func (r Reason) ByDirectory() Reason {
 // callAddress matches a step that is the address of a module call.
 var callAddress = lazyregexp.New(`(^|: )module\.[^\s:/]+(: |$)`)
 
-// WithoutCalls is ByDirectory, also with "module.*" for the address of a call. A pin keeps its call.
+// WithoutCalls is ByDirectory, also with "module.*" for the address of a call.
 func (r Reason) WithoutCalls() Reason {
-	if r = r.ByDirectory(); r.Kind == Required {
-		r.Detail = callAddress.ReplaceAllString(r.Detail, "${1}module.*${2}")
-	}
+	r = r.ByDirectory()
+	r.Detail = callAddress.ReplaceAllString(r.Detail, "${1}module.*${2}")
 	return r
 }
 
 // Compare orders reasons by their text.
 func Compare(a, b Reason) int {
-	if a.Kind == b.Kind && a.Place == b.Place { // one file may have thousands of calls
+	if a.Place == b.Place { // one file may have thousands of calls
 		return strings.Compare(a.Detail, b.Detail)
 	}
 	return strings.Compare(a.String(), b.String())

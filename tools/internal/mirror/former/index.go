@@ -13,7 +13,7 @@
 // constraint is edited to dev's. old no longer requires the provider, and has 0.9.0 for its state.
 //
 // The file may name only the local module that has a requirement, and not the callers of that module. So the conversion of a directory
-// needs its requirements: a run passes them one at a time to [Index.Record], and locking passes all directories to [Index.Convert].
+// needs its requirements: a run passes them one at a time to [Index.Record], and locking passes all directories to [Conversion.Convert].
 package former
 
 import (
@@ -135,13 +135,13 @@ type Need struct {
 	Homes []string
 
 	WithUnit bool   // the records of the directory's Terragrunt unit count too
-	Root     string // the label of a root target, whose own pins count first
+	Root     string // the label of a root target, whose own pins count in the place of the directory's
 }
 
 // holders returns the names that the pins of a directory may have.
 func (n Need) holders(dir string) (holders []string) {
 	if n.Root != "" {
-		holders = append(holders, n.Root)
+		return []string{n.Root}
 	}
 	holders = append(holders, dir)
 	for _, file := range filekind.UnitFiles {

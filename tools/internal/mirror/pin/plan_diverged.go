@@ -10,8 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// DivergedSources warns of each source without versions that the two sides of a merge have locked with different content, unless the plan
-// has taken the newer commit of a branch. An archive and a tag have no such order, and the callers of a hand-written entry cannot leave
+// DivergedSources warns of each source without versions that the two sides of a merge have locked with different content, unless
+// directories have their own commits of it. Nothing orders the contents of an archive or a tag, and the callers of a hand-written entry cannot leave
 // its commit. So the lockfile that the user has kept decides.
 func (p *Plan) DivergedSources() (warnings []string) {
 	if p.Merge == nil {
@@ -20,7 +20,7 @@ func (p *Plan) DivergedSources() (warnings []string) {
 	called := map[string]bool{}
 	for _, t := range except(filter(p.Targets, (*Target).hasConfig), p.survey.libraries.isCalled) {
 		for _, call := range t.resolvedCalls() {
-			if source := call.Found.Package; !hasVersions(source) && p.answers.tips[source].Commit == "" {
+			if source := call.Found.Package; !hasVersions(source) && (p.HandWritten || !sourceOf(sourceQuestion{source, p.Now.Tool}).LooksLikeBranch()) {
 				called[source] = true
 			}
 		}

@@ -31,11 +31,10 @@ func RecordOf(facts fact.Facts, tool provider.Tool) fact.Record {
 func leavesChoice(key string, tool provider.Tool) bool {
 	about := fact.ParseKey(key)
 	if fact.IsCommitKey(key) {
-		s := sourceOf(sourceQuestion{about.Source, tool})
-		return s.IsGit() && !s.IsRelease() && !s.NamesCommit()
+		return MayMove(about.Source, tool)
 	}
 	// A module has a selection even for an exact version, which it writes as a provider does.
-	return about.Topic == fact.SelectionTopic && Requirement{Provider, about.Source, about.Constraint}.exact() == ""
+	return about.Topic == fact.SelectionTopic && Requirement{Provider, about.Source, about.Constraint}.Exact() == ""
 }
 
 // StrayKeys returns the sorted keys of a record that leave no choice, such as that of an archive. Locking writes no such element.

@@ -3,16 +3,11 @@ package pin
 import (
 	"cmp"
 	"fmt"
-	"iter"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -31,7 +26,7 @@ func (rp Report) HasStaleLists() bool {
 	return slices.ContainsFunc(rp.Targets, func(t *Target) bool {
 		return t.Listed && slices.ContainsFunc(rp.Versions[t], func(use Use) bool {
 			listed := rp.Now.listed(t, use)
-			if use.IsRecalled { // once mirror_json names the use, sync cannot tell that it has been away
+			if use.IsRecalled { // once its block is current again, sync cannot tell that it has been away
 				return true
 			}
 			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
@@ -64,52 +59,27 @@ func (rp Report) canMirror(source, version string) bool {
 	return version != ""
 }
 
-// EditedRequirements describes what the files require according to a mirror, and did not according to the stored mirror_json.
-func (rp Report) EditedRequirements(m Mirror) (lines []string) {
-	for item, reason := range rp.newReasons(m) {
-		name := strings.TrimSpace(item.Entry + module.Shown(item.Module) + " " + item.Version)
-		lines = append(lines, path.Join(rp.Now.MirrorDir, reason.Place)+": requires "+name)
+// EditedRequirements describes the requirements of some directories for which their records have no allowed version.
+func (rp Report) EditedRequirements(dirs []string) (lines []string) {
+	add := func(file, source, constraint string) {
+		lines = append(lines, strings.TrimSpace(file+": requires "+module.Shown(Short(source, rp.Now.Tool))+" "+constraint))
 	}
-	return slices.Compact(lines)
-}
-
-// VanishedDirectories returns the selected directories that have requirements in the stored mirror_json, and none in a mirror.
-func (rp Report) VanishedDirectories(m Mirror) []string {
-	requiring := func(f mirrorjson.File) map[string]bool {
-		dirs := map[string]bool{}
-		for _, item := range f.Select(mirrorjson.Item.IsRequired) {
-			for _, reason := range item.WantedBy {
-				dirs[rp.Now.directoryOf(reason)] = true
+	byDir := byLockDir(rp.Targets)
+	for _, dir := range dirs {
+		for _, t := range filter(byDir[dir], (*Target).IsValid) {
+			for _, use := range filter(rp.Versions[t], func(use Use) bool { return use.Newest(rp.Now.recorded(t, use)) == "" }) {
+				for _, line := range rp.Now.Lines(t, use) {
+					add(line.File, use.Source, line.Constraint)
+				}
 			}
-		}
-		return dirs
-	}
-	had, has := requiring(rp.Now.MirrorJSON), requiring(m.File)
-	return filter(slices.Sorted(maps.Keys(had)), func(dir string) bool { return !has[dir] && rp.Upgrade.selectsByName(only(dir)) })
-}
-
-// IsEditedElsewhere reports whether --root selects some directories, and the stored mirror_json has what their files require.
-func (rp Report) IsEditedElsewhere(m Mirror) bool {
-	isEdited := map[string]bool{}
-	for _, reason := range rp.newReasons(m) {
-		isEdited[rp.Now.directoryOf(reason)] = true
-	}
-	isAffected := func(t *Target) bool { return isEdited[t.LockDir()] && rp.Upgrade.Selects(t) }
-	return rp.Upgrade.isScoped() && !rp.HandWritten && !slices.ContainsFunc(rp.Targets, isAffected) && len(rp.VanishedDirectories(m)) == 0
-}
-
-// newReasons yields the reasons for a mirror's required entries that the stored mirror_json lacks.
-func (rp Report) newReasons(m Mirror) iter.Seq2[mirrorjson.Item, wantedby.Reason] {
-	return func(yield func(mirrorjson.Item, wantedby.Reason) bool) {
-		for _, item := range m.File.Select(mirrorjson.Item.IsRequired) {
-			r := parseItem(item, rp.Now.Tool)
-			for _, reason := range item.WantedBy {
-				if !rp.Now.reasons[entryReason{r, reason.ByDirectory()}] && !yield(item, reason) {
-					return
+			for _, call := range t.Config.Calls {
+				if source := packageOfCall(call.Source, rp.Now.Tool); !hasVersions(source) && !rp.Now.has(t, source) {
+					add(path.Join(rp.Now.MirrorDir, call.File), source, "")
 				}
 			}
 		}
 	}
+	return slices.Compact(slices.Sorted(slices.Values(lines)))
 }
 
 // FirstPin is a version that a root without a pin has taken, where it could have had another. The root may be new, or may have been
@@ -132,7 +102,7 @@ func (f FirstPin) Line(tool provider.Tool) string {
 	origins := map[Origin]string{LockFile: lockFile, Untracked: lockFile, Inherited: "its module", Published: "the registry"}
 	var notes []string
 	if f.isRecalled {
-		origins[f.origin] = "an earlier commit"
+		origins[f.origin] = "its removed block"
 		notes = append(notes, "it was locked here before")
 	}
 	if f.Former != "" {
@@ -186,35 +156,4 @@ func (rp Report) firstPin(t *Target, use Use, former Lists) FirstPin {
 		first.Former = highest(versions)
 	}
 	return first
-}
-
-// MovedModules returns the directories without roots that have moved with their BUILD files, which no inventory records. Such a directory
-// has a rule although mirror_json does not know it, and its files have the names and sources of exactly one that is gone. It only serves
-// the report: the rule has the versions in any case.
-func (rp Report) MovedModules() Moves {
-	before := rp.Now.requiredSources(rp.Now.MirrorJSON.Items)
-	isPresent, hasRoots := map[string]bool{}, map[string]bool{}
-	for _, t := range rp.Targets {
-		isPresent[t.Dir] = true
-		if t.IsRoot {
-			hasRoots[DirectoryOf(t.Label)] = true
-		}
-	}
-	gone, added := map[string]string{}, map[string]string{}
-	for dir, sources := range before {
-		if hasMovedWithRoots := hasRoots[rp.Now.Moves[dir]]; !isPresent[dir] && !hasMovedWithRoots {
-			gone[dir] = sources
-		}
-	}
-	for _, t := range rp.Targets {
-		isUnknown := before[t.Dir] == "" && !hasRoots[t.Dir]
-		if len(gone) > 0 && isUnknown && !t.IsRoot && t.IsValid() && rp.Now.knowsRule(t) {
-			added[t.Dir] = rp.Now.requiredSources(mirrorjson.Required(config.Merge([]*config.Directory{t.Config}, rp.Now.Tool)))[t.Dir]
-		}
-	}
-	moves := Moves{}
-	// When their parent moves, many modules require the same, and only their names tell them apart.
-	moves.pair(gone, added, func(dir, sources string) string { return path.Base(dir) + "\n" + sources })
-	moves.pair(gone, added, func(_, sources string) string { return sources })
-	return moves
 }

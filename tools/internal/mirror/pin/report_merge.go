@@ -7,8 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
-// During a merge, the working tree has one side's lockfile and the pins of both sides. It can give a directory a version that no commit
-// has given it, so a report also compares the chosen versions with the sides.
+// During a merge, the working tree has versions of both sides, so a report also compares the chosen versions with each side.
 
 // WithoutRepairs drops the changes of the working tree that only give a directory what it has in HEAD, if a merge is in progress.
 func (rp Report) WithoutRepairs(changes []resolution.Change, m Mirror, facts fact.Facts) []resolution.Change {
@@ -40,9 +39,8 @@ func (rp Report) Disputed(m Mirror, facts fact.Facts) []resolution.Disputed {
 	})
 }
 
-// compareWithSide assumes no rename that --moved or the inventory does not name.
 func (rp Report) compareWithSide(side *State, m Mirror, facts fact.Facts) resolution.Side {
-	before, after := rp.Resolutions(rp.Revision(side, Layout{}), m, facts)
+	before, after := rp.Resolutions(rp.Revision(side), m, facts)
 	return resolution.Side{Before: before, After: after}
 }
 

@@ -77,8 +77,8 @@ func (r Requirement) naming(version string) Requirement {
 	return r
 }
 
-// exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
-func (r Requirement) exact() string { return exactOf(r) }
+// Exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
+func (r Requirement) Exact() string { return exactOf(r) }
 
 func (r Requirement) parseExact() string {
 	if r.Kind == Module {
@@ -203,7 +203,7 @@ func (r Requirement) Key() string {
 func (r Requirement) Selected(facts fact.Facts) string {
 	var selection fact.Selection
 	_ = json.Unmarshal(facts[r.Key()], &selection) // locking reports a malformed fact
-	return cmp.Or(r.exact(), selection.Version)
+	return cmp.Or(r.Exact(), selection.Version)
 }
 
 func (r Requirement) firstAllowed(versions []string) string {
@@ -255,9 +255,6 @@ var (
 // hasVersions reports whether a source has numbered releases, as a provider, a tool and a registry module do. Any other module, such as a
 // Git repository, is locked by its commit or its content hash.
 func hasVersions(source string) bool { return fact.IsRegistryModule(source) }
-
-// Exact returns the version that the constraint of a provider names, or "".
-func (r Requirement) Exact() string { return exactOf(r) }
 
 // MayMove reports whether a package is a Git ref that is no release, so that a directory's block has its commit.
 func MayMove(source string, tool provider.Tool) bool {

@@ -8,13 +8,14 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
-// Four kinds of files record versions: MODULE.bazel.lock (the facts), mirror_json, BUILD files (the lists of their rules) and
-// .terraform.lock.hcl. Other packages parse these files, and pass their contents as Files.
+// Five kinds of files record versions: locked.tfversions, MODULE.bazel.lock (the facts), mirror_json, BUILD files (the lists of their
+// rules) and .terraform.lock.hcl. Other packages parse these files, and pass their contents as Files.
 //
-// The working tree and a commit have the same form, so one set of rules in State decodes both.
+// The working tree and a commit have the same form, so State reads both.
 //
 // For example, suppose that the rules //app:dev and //app:prod have these lists:
 //
@@ -26,13 +27,18 @@ type Files struct {
 	Tool       provider.Tool
 	Facts      fact.Facts
 	MirrorJSON mirrorjson.File
-	MirrorDir  string                       // the directory of mirror_json, to which the files in its wanted_by are relative
+	MirrorDir  string // the directory of mirror_json, to which the files of a configuration are relative
+	Book       tfversions.Book
 	Lists      map[string]Lists             // by the label of the rule
 	Locks      map[string]map[string]string // the versions in each .terraform.lock.hcl, by directory and source
 	IsCorrupt  bool                         // MODULE.bazel.lock or mirror_json cannot be parsed
 
-	// Moves are the renames since MirrorJSON was written, so MirrorJSON has the former paths. Lists and Locks already have the present
-	// path of each directory that still exists.
+	IsHandWritten bool // no mirror_json is maintained, so there is no Book, and directories have the versions of the entries
+
+	// Converted has the directories whose records come from a mirror_json in the former format.
+	Converted map[string]bool
+
+	// Moves are the renames since the files were written. Book, Lists and Locks already have the present paths.
 	Moves Moves
 
 	// Lacks reports whether the commit has no such directory or unit. It may be nil, and then nothing is missing.
@@ -44,14 +50,6 @@ type Files struct {
 
 // lacks reports whether the files are those of a commit that does not have a directory or unit.
 func (f Files) lacks(dir string) bool { return f.Lacks != nil && f.Lacks(dir) }
-
-// lacksSelection reports whether the facts should select a version for an entry of mirror_json, and do not.
-func (f Files) lacksSelection(r Requirement) bool {
-	if len(f.Facts) == 0 { // some Bazel versions record no facts at all
-		return false
-	}
-	return r.Source != "" && r.Selected(f.Facts) == ""
-}
 
 // directoryOf returns the directory of the file that a reason names, relative to the workspace.
 func (f Files) directoryOf(reason wantedby.Reason) string {

@@ -15,15 +15,14 @@ import "slices"
 func (s *State) hasPins(dir *Target) bool {
 	isListed := func(t *Target) bool { return t.Listed }
 	switch {
-	case dir.isPlainUnit(): // mirror_json only repeats the lock file of such a unit
+	case dir.isPlainUnit(): // its record only repeats its lock file
 		return false
-	case dir.Directory().IsMatched: // under a pattern, mirror_json records the versions even without a pin
+	case dir.Directory().IsMatched:
 		return true
 	case slices.ContainsFunc(dir.withRoots(), isListed):
 		return true
 	}
-	isPinned := func(use Use) bool { return s.pinAt(place{holder: dir.Dir, source: use.Source}) != "" }
-	return slices.ContainsFunc(dir.required(s.Tool), isPinned)
+	return s.Book[dir.LockDir()] != nil
 }
 
 // sharesLockedVersions reports whether the versions in a directory's lock file count as locked in the workspace, so that other targets may

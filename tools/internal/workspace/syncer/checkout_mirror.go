@@ -72,17 +72,17 @@ func withAllDecisions(commit *pin.State) mirrorjson.File {
 }
 
 // withGathered returns a copy of a manifest that has the gathered entries of a file in place of its own.
-func withGathered(manifest *fact.Request, file mirrorjson.File) *fact.Request {
+func withGathered(manifest *fact.Request, file mirrorjson.File, wantedBy map[mirrorjson.Package][]string) *fact.Request {
 	request := *manifest
 	request.Providers = slices.Clone(request.Providers)
 	request.Modules = slices.Clone(request.Modules)
-	file.AddTo(&request)
+	file.AddTo(&request, wantedBy)
 	return &request
 }
 
 // withAllEntries is withGathered for a file with a conflict, of which the extension has not even read the hand-written entries.
 func withAllEntries(manifest *fact.Request, file mirrorjson.File) *fact.Request {
-	request := withGathered(manifest, file)
+	request := withGathered(manifest, file, nil)
 	for _, entry := range file.Manual() {
 		request.Providers = append(request.Providers, fact.NewEntry(config.SplitEntry(entry)))
 	}

@@ -42,31 +42,39 @@ func readRecord(co checkout) (recordFile, error) {
 			r.mirrorFile = mirrorFile{path: co.abs(name), name: name, text: text, file: file}
 		}
 	}
-	if co.hasFacts { // otherwise the extension ignores the record too
-		r.inUse = pin.RecordInUse(r.file.Record, co.Lock.Request, co.facts)
+	r.inUse = pin.RecordInUse(co.obeyed(r.file.Record), co.Lock.Request, co.facts)
+	if co.hasFacts {
 		r.stray = pin.StrayKeys(r.file.Record, co.Lock.Request.Tool)
 	}
 	return r, nil
 }
 
+// obeyed returns the elements of a record that the extension obeys. Without facts, those are only the commits.
+func (co checkout) obeyed(record fact.Record) fact.Record {
+	record = maps.Clone(record)
+	maps.DeleteFunc(record, func(key, _ string) bool { return !co.hasFacts && !fact.IsCommitKey(key) })
+	return record
+}
+
 // recordAfter returns the record of a choice. verified is nil if nothing had to be verified. A decision whose version or commit could not
 // be fetched has no fact, and stays as it is.
 func recordAfter(g gathered, c choice, verified fact.Facts) fact.Record {
-	if g.record.path == "" || !g.hasFacts {
+	if g.record.path == "" {
 		return nil
 	}
 	facts := factsAfter(g, c, verified)
 	record := fact.Record{}
 	maps.Copy(record, g.record.inUse)
 	maps.Copy(record, pin.RecordOf(facts, g.Lock.Request.Tool))
-	return pin.RecordInUse(record, c.manifest, facts)
+	maps.Copy(record, c.Commits)
+	return pin.RecordInUse(g.obeyed(record), c.manifest, facts)
 }
 
 // lacks reports whether a check has to fail because the stored record lacks a decision. Up to generation 17 no file has a record, and the
 // lockfile decides. An element that nothing uses passes too, since the merge of two sound changes can leave one.
 func (r recordFile) lacks(wanted fact.Record) bool {
 	for key, decision := range wanted {
-		if len(r.file.Record) > 0 && r.file.Record[key] != decision {
+		if len(r.file.Record)+len(r.file.Packages) > 0 && r.file.Record[key] != decision {
 			return true
 		}
 	}
@@ -83,7 +91,7 @@ type mirrorEdit struct {
 func mirrorEdits(g gathered, c choice, verified fact.Facts) (edits []mirrorEdit) {
 	record := recordAfter(g, c, verified)
 	if g.mirror.isOutdated(c) {
-		file := c.File
+		file := c.file
 		if g.record.path == g.mirror.path {
 			file.Record = record
 			return []mirrorEdit{{g.mirror, file}}

@@ -27,12 +27,13 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 			required.paths = append(required.paths, filepath.Dir(name))
 		}
 	}
+	co.versions.load(required.directories(co)...)
 	r, err := rulesForLock(ctx, co, required)
 	if err != nil {
 		return gathered{}, err
 	}
 	if r.workspace != nil {
-		if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
+		if err := r.workspace.Read(ctx, co.remote()); err != nil {
 			return gathered{}, err
 		}
 	}
@@ -90,6 +91,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 		return r.withProblems(co, []string{err.Error()}), nil
 	}
 	r = r.forLocking(relative)
+	co.versions.loadTree(r.tree)
 	w := r.workspace
 	r.unmanaged = rootset.Unmanaged(w.Tree)
 	if hasPatterns { // a misspelled directive leaves nothing out

@@ -35,7 +35,7 @@ func checkReadsSomething(ctx context.Context, g gathered) error {
 	}
 	text, _ := mirrorjson.Read(g.abs(request.MirrorJSON)) // isHandWritten is true for a file that cannot be parsed
 	file, _ := mirrorjson.Parse(text)
-	isGenerated := len(file.Items) > 0
+	isGenerated := file.IsGenerated()
 	switch {
 	case !isGenerated && locksUnlisted(g): // which this run would remove
 	case len(g.scope.dependencyLocks) > 0, len(request.OtherMirrorJSON) > 0:
@@ -69,7 +69,7 @@ func checkPatternsMatch(g gathered) error {
 	patterns := g.scope.patterns
 	isGathered := func(t *pin.Target) bool { return t.Gathered }
 	hasRead := slices.ContainsFunc(g.scope.targets, isGathered) || len(g.input.Absent)+len(matchedUnits(g)) > 0
-	if hasRead || len(patterns) == 0 || patterns.Match(".") || len(g.mirror.file.Items) == 0 {
+	if hasRead || len(patterns) == 0 || patterns.Match(".") || !g.mirror.file.IsGenerated() {
 		return nil
 	}
 	return fmt.Errorf("%w: %s/... in its requirements matches none, although %s has requirements.\n"+

@@ -186,7 +186,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Target, paths []string, 
 	byDir := directoriesOf(managed)
 	o := config.Options{
 		Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Lock.DataDir, Tests: true,
-		Remote: pin.Recorded(co.files(), co.dir), Built: r.workspace.Built(), SkipsOverride: co.skipsOverride(r.tree),
+		Remote: co.remote(), Built: r.workspace.Built(), SkipsOverride: co.skipsOverride(r.tree),
 		Leftovers: r.units.Leftovers,
 	}
 	ofPattern := o
@@ -278,4 +278,12 @@ func calledDirectories(co checkout, targets []*pin.Target) map[string]bool {
 		}
 	}
 	return isCalled
+}
+
+// directories returns those of the paths, relative to the workspace.
+func (r requirements) directories(co checkout) (dirs []string) {
+	for _, name := range lockFilesOf(r.paths) {
+		dirs = append(dirs, path.Dir(co.relative(name)))
+	}
+	return dirs
 }

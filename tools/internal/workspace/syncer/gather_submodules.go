@@ -6,14 +6,13 @@ import (
 	"path"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/wantedby"
-	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 // inAbsentSubmodules returns the directories that keep their records, as in a sparse checkout, because their Git submodule is not checked
-// out. A submodule has records if a pattern names it, or if its BUILD files have pins.
+// out. A submodule has records if a pattern names it, or if its BUILD files list versions.
 func inAbsentSubmodules(co checkout, patterns buildtree.Patterns) (absent map[string]bool, warnings []string) {
 	isAbsent := func(dir string) bool { return git.InAbsentSubmodule(co.abs(dir)) }
 	absent = map[string]bool{}
@@ -21,15 +20,9 @@ func inAbsentSubmodules(co checkout, patterns buildtree.Patterns) (absent map[st
 	if len(named) > 0 && !co.writes { // a check must not vouch for what it was told to read, and cannot
 		return absent, nil
 	}
-	for _, item := range co.mirror.file.Items {
-		for _, reason := range item.WantedBy {
-			dir := pin.LockDirOf(pin.DirectoryOf(reason.Place))
-			if reason.Kind == wantedby.Required {
-				dir = reason.Directory(path.Dir(co.mirror.name))
-			}
-			if named.Match(dir) || reason.Kind == wantedby.Pin && isAbsent(dir) {
-				absent[dir] = true
-			}
+	for dir, r := range co.versions.roughBook() {
+		if named.Match(dir) || r.Role != tfversions.InOwnFile && isAbsent(dir) {
+			absent[dir] = true
 		}
 	}
 	if len(absent) > 0 && len(named) == 0 { // emptyPatterns warns of the named ones

@@ -210,7 +210,7 @@ func checkCommit(source module.Source, commit string) error {
 }
 
 // moduleSource returns the source of a remote module that --upgrade names, empty if that is none. Three names with
-// slashes may be those of a provider or a module.
+// slashes may be those of a provider or a module, if the first can be a host.
 func moduleSource(text string, request *fact.Request) string {
 	source, err := module.ParseSource(text, request.Tool)
 	if err != nil {
@@ -220,7 +220,9 @@ func moduleSource(text string, request *fact.Request) string {
 		wanted, err := module.ParseSource(m.Source, request.Tool)
 		return err == nil && wanted.Package == source.Package
 	}
-	if _, err := provider.ParseAddress(text, request.Tool); err == nil && !slices.ContainsFunc(request.Modules, isWanted) {
+	first, _, _ := strings.Cut(text, "/")
+	mayBeHost := strings.ContainsAny(first, ".:") || first == "localhost"
+	if _, err := provider.ParseAddress(text, request.Tool); err == nil && (mayBeHost || !source.IsRegistry()) && !slices.ContainsFunc(request.Modules, isWanted) {
 		return ""
 	}
 	return source.Package

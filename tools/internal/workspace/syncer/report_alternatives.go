@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -40,7 +40,7 @@ const (
 	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
 	RefIsLocked                              // a new caller of a branch gets the shared commit, where plain Terraform gets the latest
 	WasLockedBefore                          // a requirement has returned with its version, which may be old
-	OtherCommitIsInHead                      // a directory has tried another ref since the last commit, and has returned to its branch's tip
+	OtherCommitIsInHead                      // a directory has tried another ref for a while, and has returned to its branch's tip
 )
 
 // addition is a version that a directory has not had before.
@@ -70,8 +70,7 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 		isLibrary := t.IsMatched && !stateful[t.LockDir()]
 		return isLibrary || t.HasRule()
 	})
-	locked := earlierUsers(g, plan, deployed, rules)
-	gone := sync.OnceValue(plan.Checks.Gone)
+	locked := earlierUsers(plan, deployed, rules)
 	for _, t := range deployed {
 		installed := installedModulesOf(g.checkout, t)
 		for _, c := range unversioned[t.Name()] {
@@ -93,7 +92,7 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 				continue
 			}
 			s := surpriseOf(t, use, rule, installed.versionOf(use), locked[use.Source])
-			if isRenamed := s.Reason == OthersAreLocked && gone().Had(use); s.Reason != 0 && !isRenamed {
+			if s.Reason != 0 {
 				all = withDirectory(all, s, t.LockDir())
 			}
 		}
@@ -118,14 +117,15 @@ func targetsToOffer(plan *pin.Plan, t *pin.Target, s Surprise) []*pin.Target {
 // mayLag reports whether an added call gets the commit that a branch has had for other directories. It is false for a renamed directory.
 func mayLag(g gathered, plan *pin.Plan, t *pin.Target, added resolution.Change, pending []resolution.Change) bool {
 	source, _ := module.ParseSource(added.Source, plan.Now.Tool) // it has been locked
-	locked, _, _ := g.facts.ModulePackage(added.Source)
+	isLocked := g.facts[fact.ModulePackageKey(module.AtCommit(added.Source, added.New))] != nil ||
+		g.facts.Decision(fact.ModulePackageKey(added.Source)) == added.New
 	isRemoval := func(c resolution.Change) bool { return c.Action == resolution.Removed && c.Source == added.Source }
 	isUpgraded := plan.Upgrade.IsRequested()
 	if len(t.TemplateCalls()) > 0 { // the stack may have run the tip, so an upgrade of something else must not hide the risk
 		isUpgraded = plan.Upgrade.Selects(t) && (plan.Upgrade.All || plan.Verifying.IsNamed(added.Source))
 	}
 	isCurrent := isUpgraded || plan.Verifying.IsTip(added.Source, added.New)
-	return source.LooksLikeBranch() && locked.Commit == added.New && !slices.ContainsFunc(pending, isRemoval) && !isCurrent
+	return source.LooksLikeBranch() && isLocked && !slices.ContainsFunc(pending, isRemoval) && !isCurrent
 }
 
 // surpriseOf returns one without a Reason if the version needs no explanation.
@@ -155,19 +155,22 @@ func surpriseOf(t *pin.Target, use pin.Use, rule resolution.Rule, installed stri
 // users has the directories of each version of one source.
 type users map[string][]string
 
-// earlierUsers returns the versions of the mirror before the run by source, with the directories that had them and keep them.
-func earlierUsers(g gathered, plan *pin.Plan, targets []*pin.Target, added map[addition]resolution.Rule) map[string]users {
+// earlierUsers returns the versions that were in use before the run by source, with the directories that had them and keep them.
+func earlierUsers(plan *pin.Plan, targets []*pin.Target, added map[addition]resolution.Rule) map[string]users {
 	all := map[string]users{}
-	for _, e := range pin.EntriesOf(g.Lock.Request, g.facts) {
-		if all[e.Source] == nil {
-			all[e.Source] = users{}
+	add := func(source, version string, dirs ...string) {
+		if all[source] == nil {
+			all[source] = users{}
 		}
-		all[e.Source][e.Version] = nil
+		all[source][version] = append(all[source][version], dirs...)
+	}
+	for _, e := range plan.HandWrittenEntries() {
+		add(e.Source, e.Version)
 	}
 	for _, t := range targets {
 		for _, use := range plan.Versions[t] {
-			if dirs, wasLocked := all[use.Source][use.Version]; wasLocked && added[additionOf(t, use)] == "" {
-				all[use.Source][use.Version] = append(dirs, t.LockDir())
+			if use.Version == use.Old && added[additionOf(t, use)] == "" {
+				add(use.Source, use.Version, t.LockDir())
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 // surpriseOfReturn explains the commit of a directory that calls a branch again. It returns one without a Reason for any other change.
 //
-// A directory that returns from another ref gets the tip even if HEAD never had that ref, because it may have applied the ref, and the
+// A directory that returns from another ref gets the tip because it may have applied the ref, and the
 // branch may have received it since. Only the user knows whether that was a trial to undo.
 func surpriseOfReturn(plan *pin.Plan, t *pin.Target, c resolution.Change) Surprise {
 	s := Surprise{Source: c.Source, Version: c.New}
@@ -16,9 +16,9 @@ func surpriseOfReturn(plan *pin.Plan, t *pin.Target, c resolution.Change) Surpri
 	if len(c.Calls) == 0 || !source.LooksLikeBranch() || plan.Upgrade.IsRequested() {
 		return s
 	}
-	if inHead := plan.CommitInHead(t, c.Source); inHead != "" && inHead != c.New {
-		s.Reason, s.Other = OtherCommitIsInHead, inHead
-	} else if plan.RecalledCommit(t, c.Source) == c.New && !plan.Verifying.IsTip(c.Source, c.New) {
+	if had := plan.Now.RemovedCommit(t, c.Source); had != "" && had != c.New {
+		s.Reason, s.Other = OtherCommitIsInHead, had
+	} else if had == c.New && !plan.Verifying.IsTip(c.Source, c.New) {
 		s.Reason = WasLockedBefore
 	}
 	return s

@@ -3,12 +3,10 @@ package syncer
 import (
 	"context"
 	"maps"
-	"os"
 	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
@@ -37,13 +35,13 @@ func brokenTargets(g gathered, catalog *pin.Catalog, c, final choice, rows []loc
 // lockInHead returns what the last commit has locked, or nil if that is nothing. The working tree cannot tell, since a failed run locks
 // what it can.
 func lockInHead(ctx context.Context, g gathered) *pin.State {
-	head, err := g.history(g.scope.targets).At(ctx, "HEAD")
+	head, err := g.pastRecords(g.scope.targets, g.input.Now.Book).At(ctx, "HEAD")
 	if err != nil { // there may be no commit
 		return nil
 	}
 	listsVersions := slices.ContainsFunc(slices.Collect(maps.Values(head.Lists)), pin.Lists.HasVersions)
 	switch {
-	case len(head.MirrorJSON.Items) > 0, listsVersions, head.IsCorrupt:
+	case head.MirrorJSON.IsGenerated(), listsVersions, head.IsCorrupt:
 		return head
 	case g.input.HandWritten && len(head.Lists) > 0: // a rule without versions gets those of the list in MODULE.bazel
 		return head
@@ -61,7 +59,7 @@ func notLockedInHead(ctx context.Context, g gathered, targets []*pin.Target) []*
 	if head == nil {
 		return targets
 	}
-	named, isCalled := head.Directories(), calledDirectories(g.checkout, g.scope.targets)
+	named, isCalled := slices.Collect(maps.Keys(head.Book)), calledDirectories(g.checkout, g.scope.targets)
 	isEdited, _ := g.history(nil).Edited(ctx) // Git has just read HEAD
 	if hasVanished(g, slices.AppendSeq(slices.Clone(named), maps.Keys(isEdited))) {
 		return nil // a move to another depth breaks relative sources, and any of the targets may be the moved directory
@@ -89,16 +87,12 @@ func hasVanished(g gathered, dirs []string) bool {
 	for _, t := range g.scope.targets {
 		isTarget[t.LockDir()] = true
 	}
-	isCode := func(e os.DirEntry) bool {
-		return filekind.IsConfiguration(e.Name(), g.Lock.Request.Tool) || filekind.IsUnitFile(e.Name())
-	}
 	return slices.ContainsFunc(dirs, func(dir string) bool {
 		isTestsOfTarget := path.Base(dir) == "tests" && isTarget[path.Dir(dir)]
 		if isTarget[dir] || isTestsOfTarget || g.input.Absent[dir] {
 			return false
 		}
-		entries, _ := os.ReadDir(g.abs(dir)) // Git leaves ignored files behind
-		return !slices.ContainsFunc(entries, isCode)
+		return !g.hasConfiguration(dir)
 	})
 }
 

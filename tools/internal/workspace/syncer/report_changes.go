@@ -1,11 +1,15 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/lock"
@@ -63,22 +67,17 @@ func (r *LockReport) addChanges(ctx context.Context, g gathered, c choice) error
 		r.Diff = r.Pending
 		return nil
 	}
-	base, err := g.history(c.plan.Targets).At(ctx, revision)
+	base, err := g.pastRecords(c.plan.Targets, g.input.Now.Book).At(ctx, revision)
 	if err != nil {
 		return err
 	}
-	layout, err := g.history(c.plan.Targets).LayoutSince(ctx, revision)
-	if err != nil {
-		return err
-	}
-	from := c.plan.Report.Revision(base, layout)
+	from := c.plan.Report.Revision(base)
 	r.Diff = compare(g, c, from, r.Facts)
 	for i, change := range r.Diff {
 		r.Diff[i].FormerDir = from.AssumedName(change.Root)
 	}
 	if g.Lock.Base != "" {
 		r.base = base.Files
-		r.Problems = append(r.Problems, c.plan.Report.UpgradesLostByEdits(from)...)
 	}
 	return nil
 }
@@ -136,7 +135,7 @@ func toolVersions(facts fact.Facts) map[string][]string {
 	return versions
 }
 
-// outdatedFiles says how mirror_json, the lists in BUILD files and the marks of generated lock files have to change.
+// outdatedFiles says how mirror_json, the versions files, the lists in BUILD files and the marks of generated lock files have to change.
 func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences []lock.Difference) {
 	add := func(file, name string, lines ...string) {
 		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines, IsOutdated: true})
@@ -145,11 +144,33 @@ func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences 
 	if c.diff != "" {
 		add(g.mirror.path, "requirements", withoutHeader(c.diff)...)
 	}
+	differences = append(differences, versionsDifferences(g, c)...)
 	for _, change := range lists {
 		add(g.abs(change.Path), "pins", withoutHeader(change.Diff())...)
 	}
 	for _, name := range g.locks.unmarked {
 		add(g.abs(name), "mark", "+ the first line, which says that the file is generated")
+	}
+	return differences
+}
+
+// versionsDifferences returns the edits of the versions files. A check needs only those with a conflict or an outdated record.
+func versionsDifferences(g gathered, c choice) (differences []lock.Difference) {
+	isOutdated := map[string]bool{}
+	for _, dir := range c.outdated {
+		isOutdated[cmp.Or(c.homes[dir], dir)], isOutdated[cmp.Or(g.records.homes[dir], dir)] = true, true
+		isOutdated[path.Dir(g.mirror.name)] = isOutdated[path.Dir(g.mirror.name)] || slices.Contains(g.records.doubled, dir)
+	}
+	for _, edit := range c.edits {
+		stored := cmp.Or(g.records.files[path.Dir(edit.name)], &versionsFile{})
+		if !g.writes && !isOutdated[path.Dir(edit.name)] && !stored.isConflicted {
+			continue
+		}
+		d := lock.Difference{File: g.abs(edit.name), Name: "versions", IsOutdated: true}
+		if !g.writes {
+			d.Lines = strings.Split(strings.TrimSuffix(string(diff.Diff("", edit.old, "", edit.new)), "\n"), "\n")[3:]
+		}
+		differences = append(differences, d)
 	}
 	return differences
 }

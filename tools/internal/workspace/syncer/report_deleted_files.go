@@ -14,11 +14,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// deletedFiles returns those of the lockfile and mirror_json that HEAD has, and that the user has deleted. Versions are then selected
-// anew, which is probably a mistake. Only a run that writes reports it.
-//
-// A mirror_json that was overwritten with a hand-written list has lost the same records. It looks like the file of a workspace whose last
-// requirement is gone, so it counts only if the choice generates entries.
+// deletedFiles returns those of the lockfile and mirror_json that HEAD has, and that the user has deleted, which is probably a mistake.
+// Only a run that writes reports it. mirror_json counts only in the former format, where it had the versions.
 func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	if !g.writes {
 		return nil
@@ -26,9 +23,9 @@ func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	if lockfile.WasDeleted(ctx, g.Executable, g.Lock.Lockfile) {
 		names = append(names, filepath.Base(g.Lock.Lockfile))
 	}
-	isOverwritten := len(g.mirror.file.Items) == 0 && len(c.File.Items) > 0 && !g.mirror.isConflicted
-	if g.mirror.path != "" && (len(g.mirror.text) == 0 || isOverwritten) {
-		if head, err := g.history(nil).At(ctx, "HEAD"); err == nil && len(head.MirrorJSON.Items) > 0 { // there may be no commit
+	isOverwritten := !g.mirror.file.IsGenerated() && c.file.IsGenerated() && !g.mirror.isConflicted
+	if g.mirror.path != "" && len(g.records.files) == 0 && (len(g.mirror.text) == 0 || isOverwritten) {
+		if head, err := g.history(nil).At(ctx, "HEAD"); err == nil && head.MirrorJSON.IsFormer() { // there may be no commit
 			names = append(names, g.mirror.name)
 		}
 	}
@@ -48,7 +45,7 @@ func deletionWarnings(ctx context.Context, g gathered, deleted []string) []strin
 		}
 	}
 	loss := "versions are selected anew"
-	if len(g.record.inUse) > 0 && !slices.Contains(deleted, g.mirror.name) {
+	if len(g.record.inUse)+len(g.records.files) > 0 && !slices.Contains(deleted, g.mirror.name) {
 		loss = "checksums are recorded anew"
 	}
 	return []string{fmt.Sprintf("%s, so %s. To return to those of HEAD, run:\n    %s\n"+

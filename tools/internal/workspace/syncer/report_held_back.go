@@ -49,7 +49,7 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 		text := fmt.Sprintf("the upgrade of %s is held back", module.Shown(pin.Short(h.Source, plan.Now.Tool)))
 		if held.IsProblem {
 			problems = append(problems, text+": "+h.Reason)
-		} else {
+		} else if !h.IsUnoffered {
 			warnings = append(warnings, text+"; the report says where and why")
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -61,9 +62,12 @@ func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines
 	case g.DryRun, hasFailed:
 	case report.IsFirst && c.diff != "":
 		lines = append(lines, nextSteps(g, "these files")...)
+	case g.mirror.file.IsFormer() && len(c.edits) > 0:
+		lines = append(lines, fmt.Sprintf("Each directory now has its versions in a %s file. Commit those files together with %s and %s.",
+			tfversions.FileName, g.mirror.name, filepath.Base(g.Lock.Lockfile)))
 	case len(g.mirror.text) == 0 && !g.mirror.isOutdated(c): // the workspace needs no such file
 	case !c.plan.Upgrade.IsRequested() && !report.IsMerging && awaitsFirstCommit(ctx, g):
-		lines = append(lines, nextSteps(g, filepath.Base(g.Lock.Lockfile)+", "+g.mirror.name+" and your other changes")...)
+		lines = append(lines, nextSteps(g, filepath.Base(g.Lock.Lockfile)+", "+g.mirror.name+", the "+tfversions.FileName+" files and your other changes")...)
 	}
 	return lines
 }
@@ -78,7 +82,7 @@ func awaitsFirstCommit(ctx context.Context, g gathered) bool {
 	head.IsOffline = true
 	text, _ := head.Read(ctx, g.mirror.name) // there may be no commit, or no such file
 	committed, err := mirrorjson.Parse(text)
-	isAsInstalled := err == nil && len(committed.Items) == 0 && len(g.mirror.file.Items) > 0
+	isAsInstalled := err == nil && !committed.IsGenerated() && g.mirror.file.IsGenerated()
 	return (len(text) == 0 || isAsInstalled) && canCommitLockfile(ctx, g)
 }
 

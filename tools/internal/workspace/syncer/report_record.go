@@ -25,7 +25,7 @@ import (
 // recordDifferences returns what a check finds wrong with the record, and the decisions of the lockfile that it overrules.
 func recordDifferences(g gathered, c choice, verified fact.Facts) (differences []lock.Difference) {
 	for _, key := range g.record.inUse.Overruled(g.record.storedFacts) {
-		lines := describeOverruled(g, c, key, g.record.storedFacts.Decision(key))
+		lines := describeOverruled(g, key, g.record.storedFacts.Decision(key))
 		overruled := lock.Difference{File: g.Lock.Lockfile, Name: key, Lines: lines, IsOutdated: true, OffersUpgrade: true}
 		differences = append(differences, overruled)
 	}
@@ -66,8 +66,8 @@ func overruledWarnings(ctx context.Context, g gathered, c choice, verified fact.
 	}
 	after := recordAfter(g, c, verified)
 	for _, key := range slices.Sorted(maps.Keys(dropped)) {
-		if after[key] == g.record.inUse[key] {
-			warnings = append(warnings, strings.Join(describeOverruled(g, c, key, dropped[key]), "\n"))
+		if after[key] == g.record.inUse[key] && (len(c.Book) == 0 || !fact.IsCommitKey(key) || g.mirror.file.IsFormer()) { // else blocks decide
+			warnings = append(warnings, strings.Join(describeOverruled(g, key, dropped[key]), "\n"))
 		}
 	}
 	return warnings
@@ -97,12 +97,24 @@ func overruledInHead(ctx context.Context, g gathered) fact.Record {
 }
 
 // describeOverruled names both decisions of a key, and the command that takes the lockfile's.
-func describeOverruled(g gathered, c choice, key, overruled string) []string {
+func describeOverruled(g gathered, key, overruled string) []string {
+	source := pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool)
+	flag := "--upgrade=" + source
+	if parsed, _ := module.ParseSource(source, g.Lock.Request.Tool); !fact.IsCommitKey(key) || parsed.LooksLikeBranch() && !g.input.HandWritten {
+		flag += ":" + overruled // a tag has only its present commit
+	}
+	if len(g.input.Now.Book) > 0 && fact.ParseKey(key).Subject != pin.Tool && (g.mirror.file.IsFormer() || fact.IsCommitKey(key)) {
+		return describeOverruling(g, key, overruled, shell.Word(flag), "--root=//DIRECTORY")
+	}
+	return describeOverruling(g, key, overruled, shell.Word(flag))
+}
+
+func describeOverruling(g gathered, key, overruled string, flags ...string) []string {
 	source := module.Shown(pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool))
 	return []string{
 		fmt.Sprintf("%s has %s for %s, but %s has %s, which takes precedence.",
 			filepath.Base(g.Lock.Lockfile), overruled, source, g.record.name, g.record.inUse[key]),
 		"If a branch with an earlier release of rules_tf_mirror has made that change on purpose, keep it with:",
-		"    " + hub.LockCommand(shell.Words(c.plan.FlagsToSelect(key, overruled)...)),
+		"    " + hub.LockCommand(flags...),
 	}
 }

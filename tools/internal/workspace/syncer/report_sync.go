@@ -110,7 +110,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	if len(w.Problems) > 0 && !r.HasProblems {
 		r.Exclusions = nil
 	}
-	r.Moved, r.Renamed = movesOf(w.Roots.Continued(), plan.Report.MovedModules())
+	r.Moved, r.Renamed = movesOf(w.Roots.Continued())
 	r.Restored = distinct(w.Roots.Restored())
 	r.Changed = distinct(r.Changed)
 	r.MissingProviders = distinct(plan.Report.Missing(slices.Collect(maps.Keys(r.Retained))))
@@ -148,9 +148,8 @@ func (r Rename) String() string {
 	return fmt.Sprintf("%s continues %s, and keeps its locked versions", r.To, r.From)
 }
 
-// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name. The
-// moves of shared modules join the former.
-func movesOf(continued map[string]string, shared pin.Moves) (moves []Move, renames []Rename) {
+// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name.
+func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
 	moves, renames = []Move{}, []Rename{}
 	for _, old := range slices.Sorted(maps.Keys(continued)) {
 		move := Move{deployment.Package(old), deployment.Package(continued[old])}
@@ -160,9 +159,6 @@ func movesOf(continued map[string]string, shared pin.Moves) (moves []Move, renam
 		if deployment.Name(old) != deployment.Name(continued[old]) {
 			renames = append(renames, Rename{old, continued[old]})
 		}
-	}
-	for old, now := range shared {
-		moves = append(moves, Move{old, now})
 	}
 	slices.SortStableFunc(moves, func(a, b Move) int { return strings.Compare(a.From, b.From) })
 	return moves, renames

@@ -81,7 +81,7 @@ func unwrittenMirror(ctx context.Context, g gathered) []string {
 func isHandWritten(filename string) bool {
 	text, _ := mirrorjson.Read(filename) // the extension reports an invalid file
 	file, err := mirrorjson.Parse(text)
-	return err != nil || len(file.Manual()) > 0 && len(file.Items) == 0
+	return err != nil || len(file.Manual()) > 0 && !file.IsGenerated()
 }
 
 // lacksWriter reports whether no lock target writes a mirror_json.
@@ -93,7 +93,7 @@ func lacksWriter(ctx context.Context, co checkout, name string) bool {
 
 // unmatchedSigners warns of a misspelled key of signers in a first lock. Once mirror_json has entries, the extension does.
 func unmatchedSigners(g gathered, c choice) (warnings []string) {
-	if g.mirror.path == "" || len(g.mirror.file.Items)+len(g.mirror.file.Manual()) > 0 {
+	if g.mirror.path == "" || g.mirror.file.IsGenerated() || len(g.mirror.file.Manual()) > 0 {
 		return nil
 	}
 	request := g.Lock.Request
@@ -162,13 +162,13 @@ func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string
 	return distinct(warnings)
 }
 
-// sparseWarning says that absent directories keep their records. They may call any module, so its former requirements stay too.
+// sparseWarning says that absent directories keep their records. They may need any package, so none leaves the mirror.
 func sparseWarning(absent map[string]bool) []string {
 	if len(absent) == 0 {
 		return nil
 	}
 	return []string{fmt.Sprintf("directories outside this sparse checkout, such as %s, keep their versions, "+
-		"but an upgrade without --root also moves their Git modules, unless they have their own commit. "+
+		"and no upgrade reaches them. "+
 		"If the check in CI finds the locked versions out of date, run `git sparse-checkout disable`, then run: %s",
 		slices.Sorted(maps.Keys(absent))[0], hub.LockCommand())}
 }

@@ -1,0 +1,180 @@
+package pin
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+)
+
+// This file gives a version to a use whose directory has no current block for it. Nothing here reads Git's history.
+
+// place is a source in a directory.
+type place struct{ holder, source string }
+
+// withReturning puts a version that a use has had before in the place of a current block. That is its own removed block, or else the block
+// that it has taken along from another directory.
+func (c chooser) withReturning(t *Target, use Use, s situation) situation {
+	if use.Newest(c.Now.listed(t, use)) != "" || t.hasCallers {
+		return s
+	}
+	version := c.Now.removed(t, use)
+	if version != "" && !c.Excluded.Has(use.Source, version) && c.answers.unrecalled[Requirement{use.Kind, use.Source, version}] == nil {
+		s.pinned, s.old, s.isRecalled = only(version), "", true
+	} else if from := c.formerHome(t, use.Call); from != nil && len(s.pinned) == 0 {
+		s.pinned = only(use.Newest(c.Now.pinned(from, use)))
+	}
+	return s
+}
+
+// findMovedBlocks returns the former directory of each module that exactly one directory loses, and exactly one gains. A team splits a
+// state in that way, and its resources have been applied with the version of the former directory. A copy of prod removes nothing, so it
+// never gets dev's version.
+func findMovedBlocks(in Input, l libraries) map[place]*Target {
+	losers, winners := map[string][]*Target{}, map[string][]*Target{} // by source
+	for _, t := range except(filter(in.Targets, (*Target).isGathered), l.isCalled) {
+		if t.peer != nil && t.peer.Gathered && !t.IsUnit() { // the unit stands for both
+			continue
+		}
+		for _, b := range in.Now.lostModules(t) {
+			losers[b.Source] = slices.Compact(append(losers[b.Source], t))
+		}
+		for _, call := range t.callsInDirectory() {
+			if source := sourceOf(sourceQuestion{call.Source, in.Now.Tool}).Package; !call.IsNested && !in.Now.has(t, source) {
+				winners[source] = slices.Compact(append(winners[source], t))
+			}
+		}
+	}
+	moved := map[place]*Target{}
+	for source, from := range losers {
+		if to := winners[source]; len(from) == 1 && len(to) == 1 {
+			moved[place{to[0].LockDir(), source}] = from[0]
+		}
+	}
+	return moved
+}
+
+// lostModules returns the current blocks of the modules that a directory no longer calls.
+func (s *State) lostModules(t *Target) tfversions.Blocks {
+	isCalled := map[string]bool{}
+	for _, call := range t.callsInDirectory() {
+		isCalled[sourceOf(sourceQuestion{call.Source, s.Tool}).Package] = true
+	}
+	return s.Book[t.LockDir()].All().Where(func(b tfversions.Block) bool { return b.Kind == Module && b.IsCurrent() && !isCalled[b.Source] })
+}
+
+// formerHome returns the directory from which the module block that leads to a call has moved, or nil.
+func (c chooser) formerHome(t *Target, call config.RemoteCall) *Target {
+	if len(c.moved) == 0 {
+		return nil
+	}
+	for call.Parent != nil {
+		call = *call.Parent
+	}
+	return c.moved[place{t.LockDir(), sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package}]
+}
+
+// usage has the distinct pairs of a constraint and a version that deployed directories have, by source. A Git ref has commits.
+type usage map[string][]Entry
+
+// findUsage reads the records. A .terraform.lock.hcl alone does not count: at the first lock, a directory without one has run the newest.
+func findUsage(in Input, l libraries) usage {
+	u := usage{}
+	add := func(r Requirement, version string) {
+		if e := (Entry{Requirement: r, Version: version}); version != "" && !slices.Contains(u[r.Source], e) {
+			u[r.Source] = append(u[r.Source], e)
+		}
+	}
+	for _, t := range except(filter(in.Targets, (*Target).hasConfig), l.isCalled) {
+		for _, use := range t.beforeRun().required(in.Now.Tool) {
+			add(use.Requirement, use.Newest(in.Now.pinned(t, use)))
+		}
+		for _, b := range in.Now.Book[t.LockDir()].All() { // also those of a directory that cannot be read, whose constraints are unknown
+			if b.State == tfversions.Required {
+				add(Requirement{b.Kind, b.Source, b.Version}, b.Version)
+			}
+		}
+	}
+	if len(in.Absent) > 0 { // their files are not checked out
+		for _, p := range in.Now.MirrorJSON.Packages {
+			r := in.Now.lockedBy(p)
+			add(r, r.Constraint)
+		}
+	}
+	return u
+}
+
+// oldestFor returns the oldest version that others use for a constraint, or else for a part of its conditions. It may be "".
+func (u usage) oldestFor(r Requirement) string {
+	alike := filter(u[r.Source], func(e Entry) bool { return r.includes(e.Constraint) && r.Allows(e.Version) })
+	if alike = prefer(alike, func(e Entry) bool { return e.Constraint == r.Constraint }); len(alike) == 0 {
+		return ""
+	}
+	return slices.MinFunc(versionsOf(alike)[r.Source], compareVersions)
+}
+
+// withOthers adds the versions that a use may take from other directories. The oldest one for its constraint comes first, because a newer
+// one may be dev's trial.
+func (c chooser) withOthers(t *Target, use Use, s situation) situation {
+	s.workspace = c.locked[use.Source]
+	if c.HandWritten || use.Newest(s.pinned) != "" {
+		return s
+	}
+	byHand, _ := Choose(use.Requirement, Candidates{Entries: c.handWritten(entriesFor(use.Source, c.entries))})
+	same, had := cmp.Or(c.inUse.oldestFor(use.Requirement), byHand), highest(s.pinned)
+	isNewer := func(version string) bool { return compareVersions(version, had) > 0 }
+	isLockedConstraint := slices.ContainsFunc(c.inUse[use.Source], func(e Entry) bool { return e.Requirement == use.Requirement })
+	switch {
+	case same != "" && had == "":
+		s.workspace = only(same)
+		if t.IsMatched && !t.Listed && c.Now.hasProviders(t) { // with_mirror may have guessed the version in the untracked file
+			s.untracked = nil
+		}
+	case same != "" && isNewer(same) && isLockedConstraint:
+		s.workspace = only(same)
+	case had != "" && !isLockedConstraint && !provider.HasExactTerm(use.Constraint):
+		s.workspace = filter(s.workspace, isNewer) // after "!= 2.6.0", an older version may be that of a forgotten directory
+	}
+	return s
+}
+
+// GiveUpRecalled notes the recalled versions of a plan that a registry denies or verifying refuses, and reports whether there are any. The
+// next plan chooses as if the directory had never had them. A failure that may pass, such as a timeout, still stops the run.
+func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
+	before := len(c.unrecalled)
+	for _, f := range slices.Concat(c.FailedQueries, failures) {
+		isRecalled := func(use Use) bool { return use.IsRecalled && use.Version == f.Version }
+		hasIt := func(t *Target) bool {
+			uses := slices.Clip(p.Versions[t])
+			for _, call := range t.Config.Calls { // a plan has no use for a call that has failed
+				if call.Found == nil {
+					uses = append(uses, c.chooserFor(p).chooseCall(t, call))
+				}
+			}
+			return slices.ContainsFunc(uses.of(f.Source), isRecalled)
+		}
+		if (isDenied(f.Err) || fact.KindOf(f.Err).Refused()) && slices.ContainsFunc(filter(p.Targets, (*Target).hasConfig), hasIt) {
+			c.unrecalled[Requirement{f.Kind, f.Source, f.Version}] = f.Err
+			// If something else needs the version, the next plan meets the failure again.
+			isSame := func(other Failure) bool { return other.Source == f.Source && other.Version == f.Version }
+			c.FailedQueries = except(c.FailedQueries, isSame)
+			c.Failures[f.Source] = except(c.Failures[f.Source], isSame)
+		}
+	}
+	return len(c.unrecalled) > before
+}
+
+// NotRecalled returns a warning for each version that GiveUpRecalled has noted.
+func (p *Plan) NotRecalled() (warnings []string) {
+	for r, err := range p.answers.unrecalled {
+		warnings = append(warnings, fmt.Sprintf(
+			"a restored requirement does not get its earlier version, %s %s, which cannot be locked: %v",
+			Short(r.Source, p.Now.Tool), r.Constraint, err))
+	}
+	slices.Sort(warnings)
+	return warnings
+}

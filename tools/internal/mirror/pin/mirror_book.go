@@ -1,0 +1,251 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// byLockDir returns the targets that have a configuration, by the directory of their record. A module comes before its roots and its unit.
+func byLockDir(targets []*Target) map[string][]*Target {
+	byDir := map[string][]*Target{}
+	for _, t := range filter(targets, (*Target).hasConfig) {
+		byDir[t.LockDir()] = append(byDir[t.LockDir()], t)
+	}
+	return byDir
+}
+
+// nextBook returns the records that hold the chosen versions.
+func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
+	writers := map[string]*recordWriter{}
+	writerOf := func(dir string) *recordWriter {
+		if writers[dir] == nil {
+			writers[dir] = &recordWriter{Plan: p, dir: dir, old: cmp.Or(p.Now.Book[dir], &tfversions.Record{}), options: o}
+		}
+		return writers[dir]
+	}
+	for _, t := range filter(p.Targets, (*Target).IsRecorded) {
+		writerOf(t.LockDir()).targets = append(writerOf(t.LockDir()).targets, t)
+	}
+	for _, k := range kept {
+		b := tfversions.Block{Kind: Provider, Source: k.Source, Version: k.Version, State: tfversions.Kept}
+		writerOf(k.Dir).kept = append(writerOf(k.Dir).kept, b)
+	}
+	for _, dir := range slices.AppendSeq(slices.Collect(maps.Keys(p.Now.Book)), maps.Keys(o.Unlocked)) {
+		writerOf(dir)
+	}
+	book := tfversions.Book{}
+	for dir, w := range writers {
+		if r := w.record(); !r.IsEmpty() {
+			book[dir] = r
+		}
+	}
+	return book
+}
+
+// recordWriter makes the next record of one directory.
+type recordWriter struct {
+	*Plan
+	options MirrorOptions
+	dir     string
+	old     *tfversions.Record
+	targets []*Target
+	kept    tfversions.Blocks
+}
+
+func (w *recordWriter) record() *tfversions.Record {
+	if w.Absent[w.dir] && len(w.targets) == 0 {
+		return w.old
+	}
+	r := &tfversions.Record{ID: w.old.ID, Role: w.old.Role, Targets: map[string]tfversions.Blocks{}}
+	r.IsUnlocked = w.options.Unlocked[w.dir] || w.old.IsUnlocked && w.isIncomplete()
+	for _, t := range w.targets {
+		for _, b := range w.chosen(t) {
+			switch {
+			case t.IsRoot && hasVersions(b.Source):
+				r.Targets[t.section()] = append(r.Targets[t.section()], b)
+			case b.Kind == Provider:
+				addProvider(r, b)
+			default:
+				r.Blocks = append(r.Blocks, b)
+			}
+		}
+	}
+	for _, b := range w.kept {
+		addProvider(r, b)
+	}
+	r.Blocks = w.withLeftovers(r.Blocks, w.old.Blocks)
+	if w.isIncomplete() {
+		r.Unit = w.withLeftovers(r.Unit, w.old.Unit)
+	}
+	r.Unit = r.Unit.Normal()
+	w.completeTargets(r)
+	return r
+}
+
+// addProvider puts the block of a unit into its own part, if the module in the unit's directory has another version.
+func addProvider(r *tfversions.Record, b tfversions.Block) {
+	switch own := r.Blocks.Of(b.Source); {
+	case len(own) == 0:
+		r.Blocks = append(r.Blocks, b)
+	case own[0].Version != b.Version && len(r.Unit.Of(b.Source)) == 0:
+		r.Unit = append(r.Unit, b)
+	}
+}
+
+// completeTargets leaves each root only the sources in which it differs from its directory.
+func (w *recordWriter) completeTargets(r *tfversions.Record) {
+	for name, old := range w.old.Targets {
+		isPresent := slices.ContainsFunc(w.targets, func(t *Target) bool { return t.section() == name })
+		if mayReturn := w.options.KeepListed && len(w.targets) > 0; isPresent || w.isIncomplete() { // sync may generate a missing rule again
+			r.Targets[name] = w.withLeftovers(r.Targets[name], old)
+		} else if mayReturn {
+			r.Targets[name] = old
+		}
+	}
+	for name, blocks := range r.Targets {
+		blocks = blocks.Normal()
+		r.Targets[name] = blocks.Where(func(b tfversions.Block) bool { return !blocks.Of(b.Source).Equal(r.Blocks.Of(b.Source)) })
+		if len(r.Targets[name]) == 0 {
+			delete(r.Targets, name)
+		}
+	}
+}
+
+func (w *recordWriter) isIncomplete() bool {
+	return slices.ContainsFunc(w.targets, w.Versions.IsIncomplete)
+}
+
+// chosen returns a block for each use of a target, and for each of its calls outside registries.
+func (w *recordWriter) chosen(t *Target) (blocks tfversions.Blocks) {
+	if !t.IsValid() || t.follows() {
+		return nil
+	}
+	for _, use := range w.Versions[t] {
+		if use.Version != "" {
+			blocks = append(blocks, tfversions.Block{Kind: use.Kind, Source: use.Source, Version: use.Version, Calls: only(use.Call.Site)})
+		}
+	}
+	for _, call := range t.resolvedCalls() {
+		if name := call.Found.Package; call.Found.Version == "" {
+			blocks = append(blocks, tfversions.Block{Kind: Module, Source: module.WithoutCommit(name), Version: w.commits[name]})
+		}
+	}
+	return blocks
+}
+
+// withLeftovers adds the former blocks that nothing has replaced. They stay as they are while a part of the directory is unknown.
+// Otherwise those that may return are marked as removed.
+func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.Blocks {
+	all := slices.Clone(chosen)
+	for _, b := range old {
+		now := chosen.Of(b.Source)
+		b.Calls = except(b.Calls, func(site string) bool {
+			return slices.ContainsFunc(now, func(other tfversions.Block) bool { return other.Names(site) })
+		})
+		switch hasOwnCall := slices.ContainsFunc(b.Calls, isBlockSite); {
+		case len(now) > 0 && len(b.Calls) == 0, slices.Contains(now.Versions(), b.Version) && !w.isIncomplete():
+		case w.isIncomplete() && (b.State != tfversions.Kept || len(now) == 0):
+			all = append(all, b)
+		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
+			b.State, b.Rival = tfversions.Removed, ""
+			all = append(all, b)
+		}
+	}
+	return all.Normal()
+}
+
+// isBlockSite reports whether a site names a module block, and is not the constraint of a nested call.
+func isBlockSite(site string) bool { return strings.HasPrefix(path.Base(site), "module.") }
+
+// mayReturn reports whether a block that nothing requires stays as a removed one. That lasts until the directory's next upgrade. A provider
+// stays only with a unit that its stack file no longer generates, because a directory keeps its providers for the state.
+func (w *recordWriter) mayReturn(b tfversions.Block) bool {
+	isUpgraded := func(t *Target) bool {
+		return w.Upgrade.names(b.Source) && w.Upgrade.Selects(t) || len(w.Versions[t].upgraded()) > 0
+	}
+	switch {
+	case b.Version == "", b.State == tfversions.Kept, w.options.Prune:
+		return false
+	case len(w.targets) > 0:
+		return b.Kind == Module && !slices.ContainsFunc(w.targets, (*Target).FollowsCallers) && !slices.ContainsFunc(w.targets, isUpgraded)
+	case w.Gone[w.dir]:
+		return w.old.Role == tfversions.GeneratedUnit && !w.IsDeleted(w.dir) && !isUpgraded(&Target{Dir: w.dir})
+	}
+	return b.Kind == Module && w.Units[w.dir] && !isUpgraded(&Target{Dir: w.dir}) // a unit that requires nothing has no target
+}
+
+// OutdatedRecords returns the directories for which the check fails: a requirement does not find its version, or a block is neither
+// required nor kept. Other differences from the next Book pass, such as a removed block or the name of a deleted call.
+func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
+	var dirs []string
+	for dir, r := range next {
+		old := cmp.Or(p.Now.Book[dir], &tfversions.Record{})
+		isOutdated := r.IsUnlocked && !old.IsUnlocked || differ(old.Blocks, r.Blocks) || differ(old.Unit, r.Unit)
+		for name := range r.Targets {
+			isOutdated = isOutdated || differ(old.Targets[name], r.Targets[name])
+		}
+		if isOutdated {
+			dirs = append(dirs, dir)
+		}
+	}
+	for dir, old := range p.Now.Book {
+		isLeftOver := old.Role == tfversions.SharedModule && p.Gone[dir] // its only caller may be a directory that is not committed
+		if next[dir] == nil && !isLeftOver && differ(old.Parts(), nil) {
+			dirs = append(dirs, dir)
+		}
+	}
+	for _, t := range filter(except(p.Targets, (*Target).follows), (*Target).IsRecorded) {
+		if slices.ContainsFunc(p.Versions[t], func(use Use) bool { return !p.Now.finds(t, use) }) {
+			dirs = append(dirs, t.LockDir())
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(dirs)))
+}
+
+// finds reports whether a run finds the chosen version of a use in the record.
+func (s *State) finds(t *Target, use Use) bool {
+	found := s.blocksOf(t, use).Find(use.Source, use.Call.Site, use.joint.Allows)
+	return use.Version == "" || len(found) == 1 && found[0].IsCurrent() && found[0].Version == use.Version
+}
+
+// differ reports whether the next blocks have a version that the stored ones lack, or no longer require a stored one.
+func differ(stored, next tfversions.Blocks) bool {
+	lacks := func(all tfversions.Blocks, limit tfversions.State) func(tfversions.Block) bool {
+		return func(b tfversions.Block) bool {
+			return b.State <= limit && !slices.ContainsFunc(all, func(other tfversions.Block) bool {
+				return other.Source == b.Source && other.Version == b.Version && other.State <= limit
+			})
+		}
+	}
+	return slices.ContainsFunc(next, lacks(stored, tfversions.Kept)) || slices.ContainsFunc(stored, lacks(next, tfversions.Required))
+}
+
+// FitsFormerLock reports whether a mirror_json in the former format still serves every directory, so that it passes the check as it is.
+func (p *Plan) FitsFormerLock() bool {
+	mirrored := versionsOf(p.survey.entries)
+	for _, t := range filter(p.Targets, (*Target).IsValid) {
+		isExempt := t.hasCallers || !t.Directory().Gathered || t.Listed // that format need not name such a directory
+		for _, use := range filter(p.Versions[t], func(use Use) bool { return use.Version != "" }) {
+			isKnown := use.Version == use.Old && (use.origin != LockFile || p.Now.has(t, use.Source)) || use.Old == "" && isExempt
+			if !isKnown && !use.isOverridden || !mirrored.has(use.Source, use.Version) {
+				return false
+			}
+		}
+		for _, call := range t.Config.Calls {
+			source := sourceOf(sourceQuestion{call.Source, p.Now.Tool}).Package
+			if call.Found == nil || hasVersions(source) || !t.IsRecorded() {
+				continue
+			}
+			if !p.Now.has(t, source) && !t.hasCallers || isChange(p.Now.commitOf(t, source), p.commits[call.Found.Package]) {
+				return false
+			}
+		}
+	}
+	return !slices.ContainsFunc(p.Retention.OfUnitLocks(), func(k StateProvider) bool { return !mirrored.has(k.Source, k.Version) })
+}

@@ -1,0 +1,144 @@
+package syncer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/former"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// versionsFiles are the locked.tfversions files of a checkout, as they were read. Some may turn out not to concern the run; see records.
+type versionsFiles struct {
+	read   func(dir string) *versionsFile // nil if the run maintains no mirror_json
+	byDir  map[string]*versionsFile       // nil for a directory without one
+	book   tfversions.Book                // the records of all those files
+	former *former.Conversion             // nil unless mirror_json is in the former format
+}
+
+// versionsFile is one such file.
+type versionsFile struct {
+	text         []byte
+	file         tfversions.File // with both sides of a conflict
+	isConflicted bool
+	err          error
+}
+
+func newVersionsFiles(ctx context.Context, co checkout) *versionsFiles {
+	v := &versionsFiles{byDir: map[string]*versionsFile{}, book: tfversions.Book{}}
+	if co.mirror.path != "" {
+		v.read = func(dir string) *versionsFile { return readVersionsFile(ctx, co, path.Join(dir, tfversions.FileName)) }
+		v.former = former.NewConversion(co.files(), pin.EntriesOf(co.Lock.Request, co.facts), co.dir)
+		v.load(path.Dir(co.mirror.name))
+	}
+	return v
+}
+
+// load reads the files of some directories, each once.
+func (v *versionsFiles) load(dirs ...string) {
+	if v.read == nil {
+		return
+	}
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { _, isRead := v.byDir[dir]; return isRead })
+	files := make([]*versionsFile, len(dirs))
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i, dir := range dirs {
+		group.Go(func() error { files[i] = v.read(dir); return nil })
+	}
+	_ = group.Wait() // each file has its own error
+	for i, dir := range dirs {
+		if v.byDir[dir] = files[i]; files[i] == nil {
+			continue
+		}
+		for key, r := range files[i].file {
+			if at := path.Join(dir, key); v.book[at] == nil || precedence[r.Role] < precedence[v.book[at].Role] {
+				v.book[at] = r
+			}
+		}
+	}
+}
+
+// precedence orders the places of one directory's records. A generated unit may have a file from its template.
+var precedence = map[tfversions.Role]int{tfversions.GeneratedUnit: 0, tfversions.InOwnFile: 1, tfversions.Directory: 2, tfversions.SharedModule: 3}
+
+// loadTree reads the files in a tree, which may be nil.
+func (v *versionsFiles) loadTree(tree *buildtree.Tree) {
+	var dirs []string
+	for _, d := range cmp.Or(tree, &buildtree.Tree{}).All {
+		if slices.Contains(d.Files, tfversions.FileName) {
+			dirs = append(dirs, d.Path)
+		}
+	}
+	v.load(dirs...)
+}
+
+// remote tells the first reading of each directory what its remote modules require.
+func (co checkout) remote() config.RemoteFunc {
+	v := co.versions
+	return pin.Recorded(co.files(), co.dir, func(dir string, call config.RemoteCall) *tfversions.Record {
+		if v.book[dir] == nil && v.former != nil {
+			return v.former.RecordFor(dir, call)
+		}
+		return v.book[dir]
+	})
+}
+
+// roughBook returns the records before the directories have been read. A converted one lacks what only local modules require.
+func (v *versionsFiles) roughBook() tfversions.Book {
+	if v.former == nil {
+		return v.book
+	}
+	book := v.former.Book()
+	maps.Copy(book, v.book)
+	return book
+}
+
+// readVersionsFile returns nil if the file does not exist.
+func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFile {
+	text, err := textfile.Read(co.abs(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	f := &versionsFile{text: text, err: err}
+	if err == nil {
+		f.file, f.err = tfversions.Parse(name, text, co.Lock.Request.Tool)
+	}
+	if f.isConflicted = errors.Is(f.err, tfversions.ErrConflict); f.isConflicted {
+		f.file, f.err = mergeVersionsFile(ctx, co, name, git.FindConflict(text))
+	}
+	return f
+}
+
+// mergeVersionsFile takes the sides from Git's index, which has followed any rename. Once the file is staged, only the markers are left.
+func mergeVersionsFile(ctx context.Context, co checkout, name string, conflict *git.Conflict) (tfversions.File, error) {
+	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}
+	if repo, _, _ := git.Find(co.Lock.Lockfile); repo != nil {
+		for i, stage := range []string{":1", ":2", ":3"} {
+			if text, exists := (conflictedLock{co, repo.WorkTree(co.dir), name}).read(ctx, stage); exists {
+				texts[i] = text
+			}
+		}
+	}
+	base, _ := tfversions.Parse(name, []byte(texts[0]), co.Lock.Request.Tool) // both sides may have added the file
+	ours, errOurs := tfversions.Parse(name, []byte(texts[1]), co.Lock.Request.Tool)
+	theirs, errTheirs := tfversions.Parse(name, []byte(texts[2]), co.Lock.Request.Tool)
+	if errOurs != nil || errTheirs != nil {
+		return nil, fmt.Errorf("%s:%d: %w; keep the versions that you want, and run this command again", name, conflict.Line, tfversions.ErrConflict)
+	}
+	return tfversions.Merge(base, ours, theirs), nil
+}
