@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
@@ -119,6 +120,20 @@ func TestFinderFileAfterPlan(t *testing.T) {
 		p.write("live/.DS_Store", "")
 		p.write("live/files/._a.txt", "")
 		p.want(0, "2 added", "apply")
+	}
+}
+
+// The first lock after an upgrade of these rules adds the file, and changes no version.
+func TestVersionsFileIsNoPartOfAPlan(t *testing.T) {
+	for _, inPlace := range []bool{true, false} {
+		p := withTerraform(t)
+		p.InPlace = &inPlace
+		p.ok("plan")
+		recordstest.Write(t, "live", recordstest.Provider("registry.terraform.io/acme/kept", "1.0.0"))
+		p.want(0, "1 added", "apply")
+		if fsutil.Exists(target.StoreName + "/live+prod/src/_main/live/locked.tfversions") {
+			t.Error("the file is staged")
+		}
 	}
 }
 
