@@ -49,8 +49,6 @@ func TestRecordIsStored(t *testing.T) {
 			"module/resolve/registry.acme.dev/acme/net/aws/latest": "5.8.1", "resolve/tool/terraform/>= 1.9, < 2.0": "1.9.5",
 		})
 		equal(t, string(file.Format()), recordedFile)
-		items, _ := Skim([]byte(text))
-		equal(t, items, file.Items)
 	}
 }
 

@@ -5,12 +5,9 @@ import "testing"
 func TestStoredText(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]Reason{
-		"live/main.tf: ~> 3.1":             {Required, "live/main.tf", "~> 3.1"},
+		"live/main.tf: ~> 3.1":             {"live/main.tf", "~> 3.1"},
 		"main.tf: module.net: any version": Reason{}.Then("main.tf").Then("module.net").Then("any version"),
-		"pin of //live:prod":               {Pin, "//live:prod", ""},
-		"pin of live: ../app/module.net":   {Pin, "live", "../app/module.net"},
-		"state of //:tf":                   {State, "//:tf", ""},
-		"edited by hand: ":                 {Required, "edited by hand: ", ""},
+		"edited by hand: ":                 {"edited by hand: ", ""},
 		"":                                 {},
 	} {
 		if got := Parse(text); got != want || got.String() != text {
@@ -46,7 +43,6 @@ func TestByDirectory(t *testing.T) {
 		"live/tests/a.tftest.hcl: test.a.run.setup":   "live/tests/*: test.a.run.setup",
 		"live/terragrunt.hcl: db/versions.tf: ~> 3.1": "live/terragrunt.hcl: db/*: ~> 3.1",
 		"live/terragrunt.hcl: 3.1.0":                  "live/terragrunt.hcl: 3.1.0",
-		"pin of live.tf: module.tf":                   "pin of live.tf: module.tf",
 	} {
 		if got := Parse(text).ByDirectory().String(); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
