@@ -1,0 +1,81 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+// dev applies ref=feature without locking it, and returns to ref=main after the merge. Its record has not changed, so it gets the commit of
+// main from before the merge, and a plan would destroy the feature. Only the clone of the trial shows that, until it is replaced.
+
+// ErrBehindTrial stops a plan after such a return.
+var ErrBehindTrial = errors.New("the locked commit is older than the code that this directory has tried from another ref")
+
+const tipTimeout = 20 * time.Second
+
+// NoteTrial comes before a locked package replaces a Git clone of another ref. If the package is behind that clone, it adds the commit to a
+// file, by its branch. The clone must be that of a Git source: the .git of an archive could configure commands.
+func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.RemoteModule) error {
+	branch, commit := module.WithoutCommit(pkg.Source), pkg.Package.Commit
+	source, _ := module.ParseSource(branch, r.tool)
+	if commit == "" || !source.LooksLikeBranch() || !fsutil.Exists(filepath.Join(clone, ".git")) {
+		return nil
+	}
+	runner := git.Runner{Dir: clone, Flags: []string{"--git-dir=.git"}}
+	counts, _ := runner.Line(ctx, "rev-list", "--left-right", "--count", commit+"...HEAD") // fails if the clone lacks that commit
+	if isBehind := strings.HasPrefix(counts, "0\t") && counts != "0\t0"; !isBehind || isTip(ctx, runner, source, commit) {
+		return ctx.Err()
+	}
+	trials := map[string]string{}
+	fsutil.LoadJSON(file, &trials)
+	trials[branch] = commit
+	return fsutil.SavePublicJSON(file, trials)
+}
+
+// isTip asks the server whether a branch is still at a commit. Then the trial has not been merged, and the plain tool would drop it too.
+func isTip(ctx context.Context, runner git.Runner, source module.Source, commit string) bool {
+	ctx, cancel := context.WithTimeout(ctx, tipTimeout)
+	defer cancel()
+	name := "HEAD"
+	if _, ref := source.GitRef(); ref != "" {
+		name = "refs/heads/" + strings.TrimPrefix(ref, "refs/heads/")
+	}
+	runner.Spool = filepath.Dir(runner.Dir)
+	tip, _ := runner.Line(ctx, "ls-remote", "origin", name)
+	return strings.HasPrefix(tip, commit)
+}
+
+// CheckTrials returns ErrBehindTrial if a call still has a commit that NoteTrial has added to a file.
+func (r *Reader) CheckTrials(file string, calls []Call) error {
+	var trials map[string]string
+	fsutil.LoadJSON(file, &trials)
+	for _, c := range calls {
+		branch := c.Source.Package
+		if trials[branch] == "" {
+			continue
+		}
+		if pkg, _ := r.Package(c); pkg == nil || pkg.Package.Commit != trials[branch] {
+			continue
+		}
+		upgrade := []string{shell.Word("--upgrade=" + branch)}
+		if r.IsRecorded(c) || r.mirror.IsOnlyGathered(branch, "") && r.IsCovered(c.Dir) {
+			upgrade = append(upgrade, shell.Word("--root=/"+path.Join("/", c.Dir)))
+		}
+		return fmt.Errorf("%w: %s (%.12s). A plan could destroy what that code has created.\n"+
+			"To take the latest commit of the branch, which has a merged trial, run: %s\nTo drop the trial instead, run: %s",
+			ErrBehindTrial, module.Shown(branch), trials[branch], hub.LockCommand(upgrade...), shell.Words("rm", file))
+	}
+	return nil
+}
