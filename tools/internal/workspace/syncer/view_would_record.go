@@ -10,11 +10,12 @@ import (
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
-// Forecast is what the lock target would do for a directory or unit. It is zero if locking does not read that directory.
+// Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only InUse.
 type Forecast struct {
 	IsCovered   bool               // locking reads the directory, so its versions file counts
 	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
 	NeedsTip    []string           // the branches of which the directory would get the tip
+	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
 }
 
@@ -30,6 +31,9 @@ func WouldRecord(ctx context.Context, o Options, dir string) (f Forecast, err er
 	g, err := gatherForLock(ctx, target, false)
 	if err != nil {
 		return f, err
+	}
+	for _, record := range g.input.Now.Book {
+		f.InUse = append(f.InUse, record.Parts().Where(tfversions.Block.IsCurrent)...)
 	}
 	isOfDir := func(t *pin.Target) bool { return t.IsRecorded() && t.LockDir() == dir }
 	if !slices.ContainsFunc(g.input.Targets, isOfDir) { // as in an excluded directory, which asks at every command
