@@ -82,15 +82,16 @@ func (m monorepo) readSource(elements ...string) string {
 func checkGenerated(m monorepo) {
 	generated := []string{
 		"providers.json", "tf_inventory.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel",
+		"locked.tfversions", "stacks/app/locked.tfversions", "stacks/db/locked.tfversions",
 	}
 	report, _ := m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
-	m.shows("docs/targets/adopt.md", report)
 	for _, name := range append(generated, "BUILD.bazel") {
 		if *updateExample {
 			m.must(os.WriteFile(filepath.Join(exampleDir, name), []byte(m.read(name)), 0o644))
 		}
 		m.equal(m.read(name), m.readSource(exampleDir, name))
 	}
+	m.shows("docs/targets/adopt.md", report)
 }
 
 // checkReadme runs the commands of the example's README, and looks for their output in the manual.
