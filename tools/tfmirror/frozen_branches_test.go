@@ -9,6 +9,8 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/former"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -22,26 +24,38 @@ func TestFrozenBranchPins(t *testing.T) {
 
 	w.lock(0, "--upgrade="+w.source, "--root=//dev")
 	w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, pinned, tip)
-	w.expectSame("shared commit", w.first, w.locked().Commit)
+	w.expectSame("prod", w.first, w.commitInFile("prod", w.source))
 }
 
-// fillFrozenCatalog recreates the commits of the sample, and returns the one at which dev is pinned.
-func (w *catalogTeam) fillFrozenCatalog() string {
+// fillFrozenCatalog recreates the commits of the sample. dev has the last one.
+func (w *catalogTeam) fillFrozenCatalog() {
 	w.catalog.TagAnnotated("v3.0.0", w.release("3.0.0", registry.Files{
 		"stored/terragrunt.hcl":       "# é\nterraform {\nsource = \"..//modules/net\" /* a\nb */\nupdate_source_with_cas = true\n}\n",
 		"stored/versions_override.tf": needs("widget", "< 2.0"),
 		"stored/.opentofu-version":    "1.9.0\n",
 		"stored/scripts/run.sh":       "",
 	}))
-	return w.release("4.0.0", nil)
+	w.release("4.0.0", nil)
+}
+
+// expectStacksOfSample compares what a run finds for the units, in either format.
+func (w *catalogTeam) expectStacksOfSample() {
+	w.Helper()
+	for stack, version := range map[string]string{"live/dev": "4.0.0", "live/prod": "3.0.0"} {
+		for _, unit := range []string{"db", "env/.terragrunt-stack/net"} {
+			dir := stack + "/.terragrunt-stack/" + unit
+			need := former.Need{Requirement: pin.Requirement{Kind: pin.Module, Source: catalogBranch}, Homes: []string{dir}, WithUnit: true}
+			w.expectSame("commit of "+dir, []string{w.released[version]}, w.recordInRun(dir, need).All().Of(catalogBranch).Versions())
+			w.expectUnit(dir, version, version)
+		}
+	}
 }
 
 func TestFrozenTemplates(t *testing.T) {
 	w := newCatalogTeam(t)
-	pinned := w.fillFrozenCatalog()
+	w.fillFrozenCatalog()
 	w.thaw("2866d3ff_templates")
-	w.expectStack(devStack, pinned, "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStacksOfSample()
 	w.expectUnit("live/prod/.terragrunt-stack/stored", "< 2.0", "1.0.0")
 	calls, _, err := w.facts().ModuleCalls(catalogRepository+"?ref=v3.0.0", "stored/terragrunt.hcl", provider.Terraform)
 	w.must(err)
@@ -51,6 +65,8 @@ func TestFrozenTemplates(t *testing.T) {
 	w.expectMentions(w.lock(0), map[string]int{"Git's history": 1})
 	w.expectSame("requests", 0, len(w.reg.Requests()))
 	w.expectMentions(w.read(bazelLock), map[string]int{`"files"`: 0, "commit_object": 0, "update_source_with_cas": 0, "scripts": 0})
+	w.expectStack(devStack, "4.0.0")
+	w.expectStack(prodStack, "3.0.0")
 	w.expectSame("the units without the text", tree, w.lock(0, "--tree", "--json"))
 	w.expectChanges(w.gate(0, "--json"))
 	w.commit()
@@ -58,16 +74,15 @@ func TestFrozenTemplates(t *testing.T) {
 
 	w.release("5.0.0", nil)
 	w.relock("--upgrade", inProd, "--like=//live/dev/...")
-	w.expectStack(prodStack, "", "4.0.0")
+	w.expectStack(prodStack, "4.0.0")
 }
 
 func TestFrozenRecordAndStacks(t *testing.T) {
 	w := newCatalogTeam(t)
-	pinned := w.fillFrozenCatalog()
+	w.fillFrozenCatalog()
 	w.thaw("generation_18")
 	expectVersions := func() {
-		w.expectStack(devStack, pinned, "4.0.0")
-		w.expectStack(prodStack, "", "3.0.0")
+		w.expectStacksOfSample()
 		w.expectUnit("live/prod/.terragrunt-stack/stored", "< 2.0", "1.0.0")
 		w.expectUnit("live/overwriting", "< 3.0", "1.0.0")
 	}
@@ -85,7 +100,7 @@ func TestFrozenRecordAndStacks(t *testing.T) {
 	delete(facts, "stack/"+devStack)
 	delete(facts, "stack/"+prodStack)
 	w.expectSame("only the stacks' facts have gone", true, maps.EqualFunc(facts, w.facts(), fact.Same))
-	w.expectSame("providers.json", stored["providers.json"], w.read("providers.json"))
+	expectVersions()
 	w.commit()
 	w.expectNothingToLock()
 
@@ -118,8 +133,8 @@ func TestFrozenStackFactsInAMerge(t *testing.T) {
 			w.commit()
 			w.lock(0, "--check", "--base=refs/heads/"+sides[1])
 			w.expectMentions(w.read(bazelLock), map[string]int{`"stack/`: 0})
-			w.expectStack(devStack, "", "4.0.0")
-			w.expectStack(prodStack, "", "4.0.0")
+			w.expectStack(devStack, "4.0.0")
+			w.expectStack(prodStack, "4.0.0")
 		})
 	}
 }

@@ -38,7 +38,7 @@ func TestBareUpgradeOfADirectoryOnlyOffersItsBranch(t *testing.T) {
 	w.expectMentions(w.lock(0, "--upgrade", "--root=//dev/..."), map[string]int{"bazel run": 0})
 	w.expectSame("files", locked, w.stored())
 	w.lock(0, offered...)
-	w.expectCommits("dev:tip prod:old", "dev")
+	w.expectCommits("dev:tip prod:old")
 	w.gate(0)
 }
 
@@ -47,7 +47,7 @@ func TestAdviceForADirectoryThatOnlyTheTipHas(t *testing.T) {
 	w.advance("added")
 	w.write("dev/more.tf", moduletest.Call("more", sharedRepository+"//added?ref=main", ""))
 	w.lock(0, w.offeredFlags(w.lock(codeNetwork))...)
-	w.expectCommits("dev:added prod:old", "dev")
+	w.expectCommits("dev:added prod:old")
 	w.gate(0)
 }
 
@@ -81,7 +81,7 @@ func TestAdviceAfterAForcePush(t *testing.T) {
 	w.repository.Reset(old)
 	w.advance("rewritten")
 	w.lock(0, w.offeredFlags(w.lock(codeRefused, "--check"))...)
-	w.expectCommits("dev:rewritten prod:old", "dev")
+	w.expectCommits("dev:rewritten prod:old")
 	w.gate(0)
 }
 
@@ -96,7 +96,7 @@ func TestAdviceForARevertedPromotion(t *testing.T) {
 	w.advance("untried")
 	w.restore(before)
 	w.lock(0, w.offeredFlags(w.gate(codeDifference))...)
-	w.expectCommits("dev:tried prod:old qa:tried", "dev", "qa")
+	w.expectCommits("dev:tried prod:old qa:tried")
 	w.gate(0)
 }
 
@@ -110,7 +110,7 @@ func TestAdviceForABranchThatCapsAProvider(t *testing.T) {
 	w.advance("lifted", needs("widget", ">= 1.0"))
 	w.write("dev/versions.tf", needs("widget", ">= 2.0"))
 	w.lock(0, w.offeredFlags(w.lock(codeInput))...)
-	w.expectCommits("dev:lifted prod:capped", "dev")
+	w.expectCommits("dev:lifted prod:capped")
 	w.gate(0)
 }
 
@@ -121,7 +121,7 @@ func TestRollbackToACommit(t *testing.T) {
 	w.lock(0, "--upgrade")
 	w.commit()
 	w.lock(0, "--upgrade="+w.source+":"+good[:12], "--root=//prod")
-	w.expectCommits("dev:bad prod:good", "prod")
+	w.expectCommits("dev:bad prod:good")
 	w.expectCommitChange(w.lock(0, "--check", "--base=HEAD", "--json"), resolution.Downgraded, bad, good)
 	w.gate(codeDifference)
 	w.commit()
@@ -164,7 +164,7 @@ func TestNoAdviceIsNeededAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) 
 	w.conflict("merge", "main")
 	w.take("--ours", bazelLock)
 	w.expectMentions(w.lock(0), map[string]int{"both sides": 0})
-	w.expectCommits("dev:trial prod:newer", "dev")
+	w.expectCommits("dev:trial prod:newer")
 	w.gate(0)
 }
 
@@ -181,7 +181,7 @@ func TestPromotedModuleThatJoinsABranchGetsTheTestedCommit(t *testing.T) {
 	w.commit()
 	w.advance("untested")
 	w.lock(0, "--upgrade="+sourceNamed("net"), "--root=//qa", "--like=//dev")
-	w.expectCommits("dev:tested prod:old qa:tested", "dev", "qa")
+	w.expectCommits("dev:tested prod:old qa:tested")
 	w.gate(0)
 }
 
@@ -196,6 +196,6 @@ func TestSharedModuleThatFollowsAnOlderCallerIsNoDowngrade(t *testing.T) {
 	w.commit()
 	w.advance("tip")
 	w.lock(0, "--upgrade="+w.source, "--root=//staging")
-	w.expectCommits("library:old prod:old staging:tip", "staging")
+	w.expectCommits("library:old prod:old staging:tip")
 	w.gate(0)
 }

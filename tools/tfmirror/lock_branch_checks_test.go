@@ -7,6 +7,7 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -21,9 +22,8 @@ func (w *branchTeam) forgePin(commit string) {
 		facts.Set(fact.ModulePackageKey(pinned), record)
 		facts[fact.ModuleCallsKey(pinned, "")] = facts[fact.ModuleCallsKey(w.source, "")]
 	})
-	w.replace("providers.json", `"prod/main.tf: module.shared"`, `"dev/main.tf: module.shared"`)
-	w.replace("providers.json", "\n]", `,{"module": "`+pinned+`", "wanted_by": ["prod/main.tf: module.shared"]},`+
-		`{"branch": "`+w.source+`", "commit": "`+commit+`", "wanted_by": ["pin of prod"]}]`)
+	w.replace("providers.json", "\n]", `,{"package": "`+pinned+`"}]`)
+	w.replace("prod/"+tfversions.FileName, w.locked().Commit, commit)
 }
 
 func TestCheckOfAForgedBranchPin(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 // These tests edit the calls of a directory. It gets the tip of a branch only if a call leaves another ref for that branch.
 
-// providers.json may keep the former names of blocks, so those alone are no sign of an edited ref.
+// A versions file may keep the former names of calls, so those alone are no sign of an edited ref.
 func TestSwappedBlocksJoinNoBranch(t *testing.T) {
 	w := newBranchTeam(t)
 	w.write("prod/tagged.tf", moduletest.Call("tagged", sourceAt("v1.0.0"), ""))
@@ -29,36 +29,41 @@ func TestLeavingARefForALockedBranchSelectsItsTip(t *testing.T) {
 	rootModule := func(w *branchTeam, ref string) { w.callRef("dev", ref) }
 	for name, c := range map[string]struct {
 		from, want string
-		pinned     []string
 		follow     func(w *branchTeam, ref string)
 	}{
-		"root module": {"work", "dev:merged prod:old", []string{"dev"}, rootModule},
-		"tag":         {"v2.0.0", "dev:merged prod:old", []string{"dev"}, rootModule},
-		"renamed block": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"root module": {"work", "dev:merged prod:old", rootModule},
+		"tag":         {"v2.0.0", "dev:merged prod:old", rootModule},
+		"renamed block": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
 			w.write("dev/main.tf", moduletest.Call(ref, sourceAt(ref), "")+localBackend)
 		}},
-		"unit": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"unit": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
 			w.write("dev/terragrunt.hcl", deploys(sourceAt(ref)))
 		}},
-		"directory that only the tip has": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"directory that only the tip has": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
 			w.write("dev/main.tf", moduletest.Call("shared", sharedRepository+"//merged?ref="+ref, "")+localBackend)
 		}},
-		"shared module": {"work", "dev:merged library:merged prod:old", []string{"dev", "library"}, func(w *branchTeam, ref string) {
+		"shared module": {"work", "dev:merged library:merged prod:old", func(w *branchTeam, ref string) {
 			w.write("library/main.tf", moduletest.Call("shared", sourceAt(ref), ""))
 			w.write("dev/main.tf", callLibrary+localBackend)
 		}},
-		"call replaced with a shared module": {"work", "dev:merged library:old prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"call replaced with a shared module": {"work", "dev:merged library:old prod:old", func(w *branchTeam, ref string) {
 			w.write("prod/main.tf", callLibrary+localBackend)
 			w.write("library/main.tf", moduletest.Call("shared", sourceAt("main"), ""))
 			if w.callRef("dev", ref); ref == "main" {
 				w.write("dev/main.tf", callLibrary+localBackend)
 			}
 		}},
-		"beside a call that already follows the branch": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"beside a call that already follows the branch": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
 			w.callRef("dev", ref)
 			w.write("dev/other.tf", moduletest.Call("other", sourceAt("main"), ""))
 		}},
-		"call in a remote module": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+		"registry module": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
+			if w.callRef("dev", ref); ref != "main" {
+				w.publish("net", "1.0.0")
+				w.root("dev", "net", "1.0.0")
+			}
+		}},
+		"call in a remote module": {"work", "dev:merged prod:old", func(w *branchTeam, ref string) {
 			version := map[string]string{"work": "1.0.0", "main": "1.1.0"}[ref]
 			w.publish("net", version, moduletest.Call("shared", sourceAt(ref), ""))
 			w.root("dev", "net", version)
@@ -79,7 +84,7 @@ func TestLeavingARefForALockedBranchSelectsItsTip(t *testing.T) {
 			w.expectMentions(w.lock(0), map[string]int{mayBeBehind: 0, "locked_commit": 0})
 			w.advance("later")
 			w.lock(0)
-			w.expectCommits(c.want, c.pinned...)
+			w.expectCommits(c.want)
 			w.gate(0)
 		})
 	}
@@ -109,7 +114,7 @@ func TestJoiningABranchDuringAnOutage(t *testing.T) {
 	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
 	w.lock(codeNetwork)
 	w.lock(0)
-	w.expectCommits("dev:merged prod:old", "dev")
+	w.expectCommits("dev:merged prod:old")
 }
 
 func TestEditsThatKeepTheCommitOfABranch(t *testing.T) {
@@ -118,9 +123,14 @@ func TestEditsThatKeepTheCommitOfABranch(t *testing.T) {
 	for name, edit := range map[string]func(*branchTeam){
 		"renamed block": func(w *branchTeam) { w.replace("prod/main.tf", `module "shared"`, `module "renamed"`) },
 		"deleted trial": func(w *branchTeam) { w.remove("prod/trial.tf") },
-		"raised tag":    func(w *branchTeam) { w.replace("prod/trial.tf", "v1.5.0", "v2.0.0") },
+		"renamed block and deleted trial": func(w *branchTeam) {
+			w.replace("prod/main.tf", `module "shared"`, `module "renamed"`)
+			w.remove("prod/trial.tf")
+		},
+		"copied block": func(w *branchTeam) { w.write("prod/copy.tf", moduletest.Call("copy", w.source, "")) },
+		"raised tag":   func(w *branchTeam) { w.replace("prod/trial.tf", "v1.5.0", "v2.0.0") },
 		"converted to a unit": func(w *branchTeam) {
-			w.remove("dev")
+			w.remove("dev/main.tf")
 			w.write("dev/terragrunt.hcl", deploys(sourceAt("main")))
 		},
 	} {
@@ -134,7 +144,7 @@ func TestEditsThatKeepTheCommitOfABranch(t *testing.T) {
 			w.advance("later")
 			edit(w)
 			w.expectMentions(w.lock(0)+w.gate(0), map[string]int{mayBeBehind: 0})
-			w.expectCommits("dev:tried prod:old", "dev")
+			w.expectCommits("dev:tried prod:old")
 		})
 	}
 }
@@ -148,5 +158,5 @@ func TestNewCallerOfABranchGetsTheSharedCommit(t *testing.T) {
 	w.expectMentions(said, map[string]int{mayBeBehind: 1, "--root=//dev": 1})
 	w.expectCommits("dev:old prod:old")
 	w.lock(0, "--upgrade="+w.source, "--root=//dev")
-	w.expectCommits("dev:tip prod:old", "dev")
+	w.expectCommits("dev:tip prod:old")
 }

@@ -38,7 +38,7 @@ func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
 			}
 			w.expectMentions(w.lock(0, "--json"), map[string]int{`"earlier_version"`: len(away), `"moved"`: 0})
 			w.gate(0)
-			w.expectCommits("dev:tried prod:old", map[string]string{"dev": "dev", "prod": "prod", "all callers": "dev"}[name])
+			w.expectCommits("dev:tried prod:old")
 		})
 	}
 }
@@ -51,7 +51,7 @@ func TestRestoredCallWaitsForItsServer(t *testing.T) {
 	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
 	w.lock(codeNetwork)
 	w.lock(0)
-	w.expectCommits("dev:tried prod:old", "dev")
+	w.expectCommits("dev:tried prod:old")
 }
 
 func TestRestoredCallDoesNotGetALostCommit(t *testing.T) {
@@ -73,7 +73,9 @@ func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {
 	w.callRef("prod", "main")
 	w.expectMentions(w.gate(codeDifference), map[string]int{"work → main\n": 1})
 	offered := w.offeredFlags(w.lock(0))
-	w.expectCommits("dev:old prod:untried", "prod")
+	w.expectCommits("dev:old prod:untried")
 	w.lock(0, offered...)
+	w.expectCommits("dev:old prod:old")
+	w.lock(0, "--prune")
 	w.expectSame("files", committed, w.stored())
 }

@@ -8,6 +8,7 @@ import (
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
@@ -59,7 +60,7 @@ func TestSparseCheckoutKeepsTheCommitsOfAbsentDirectories(t *testing.T) {
 	inCheckoutOf("prod", func() { w.upgradeTo("hotfix", "prod") })
 	w.expectSame("dev, qa and prod", "tried tested hotfix", w.inRuns("dev", "qa", "prod"))
 	w.lock(0)
-	w.expectCommits("dev:tried prod:hotfix qa:tested", "dev", "prod")
+	w.expectCommits("dev:tried prod:hotfix qa:tested")
 }
 
 func TestUpgradeOfASparseCheckoutLeavesPinsOfAbsentDirectories(t *testing.T) {
@@ -70,7 +71,7 @@ func TestUpgradeOfASparseCheckoutLeavesPinsOfAbsentDirectories(t *testing.T) {
 	w.git("sparse-checkout", "set", "dev", "prod")
 	w.upgradeTo("tip")
 	w.git("sparse-checkout", "disable")
-	w.expectCommits("dev:tip prod:tip qa:tested", "qa")
+	w.expectCommits("dev:tip prod:tip qa:tested")
 }
 
 func TestStackUnitsHaveTheirOwnCommits(t *testing.T) {
@@ -108,15 +109,13 @@ func TestStackUnitsHaveTheirOwnCommits(t *testing.T) {
 			w.expectSame("changes", "", w.git("diff"))
 
 			w.move("live/dev", "live/test")
-			w.lock(codeInput)
-			w.lock(0, "--moved=live/dev=live/test")
+			w.expectNoLock()
 			const testUnit = "live/test/.terragrunt-stack/net"
 			w.expectSame("test and prod", "tried old", w.inRuns(testUnit, prodUnit))
 
 			w.lock(0, "--upgrade", "--root=//live/prod/...", "--like=//live/test/...")
 			w.gate(0)
 			w.expectSame("test and prod", "tried tried", w.inRuns(testUnit, prodUnit))
-			w.expectMentions(w.read("providers.json"), map[string]int{"locked_commit": 0})
 		})
 	}
 }
@@ -125,7 +124,9 @@ func TestStackUnitsHaveTheirOwnCommits(t *testing.T) {
 func TestHandWrittenListHasOneCommitOfABranch(t *testing.T) {
 	w := newBranchTeam(t, "dev")
 	w.upgradeTo("tried", "dev")
-	w.remove("providers.json")
+	for _, name := range []string{"providers.json", "dev/" + tfversions.FileName, "prod/" + tfversions.FileName} {
+		w.remove(name)
+	}
 	w.handWritten = []string{}
 	w.commit()
 	lock := func(code int, flags ...string) {
@@ -173,8 +174,8 @@ func TestKeptListKeepsItsCommit(t *testing.T) {
 	w.expectMentions(w.read("dev/BUILD.bazel"), map[string]int{pinned: 2})
 }
 
-// prod is the last directory with the shared commit, so the commit of qa replaces that. prod must never get it.
-func TestKillWhileTheSharedCommitIsReplaced(t *testing.T) {
+// prod is the last directory with its commit. It must never get that of qa.
+func TestKillWhileACommitIsReplaced(t *testing.T) {
 	testtools.Long(t)
 	w := &branchTeam{gitTeam: &gitTeam{team: newSerialTeam(t), source: sourceAt("main")}, names: map[string]string{}}
 	for _, variable := range w.reg.Env() { // afterWrite needs the helper in this process, so Git inherits them from here
@@ -196,20 +197,23 @@ func TestKillWhileTheSharedCommitIsReplaced(t *testing.T) {
 	w.afterWrite = func() { killed = append(killed, w.stored()) }
 	w.lock(0, "--upgrade="+w.source, "--root=//prod")
 	w.afterWrite = nil
-	w.expectSame("shared commit", "tested", w.names[w.locked().Commit])
 	w.advance("later")
 	if killed = slices.CompactFunc(killed, maps.Equal); len(killed) < 2 {
 		t.Fatalf("%d states between the writes", len(killed))
 	}
 	for _, files := range killed[:len(killed)-1] {
 		w.restore(files)
-		w.expectSame("qa and prod before the next lock", "tested hotfix", w.inRuns("qa", "prod"))
+		inFile, inRun := w.names[w.commitInFile("prod", w.source)], w.inRuns("prod")
+		if inFile != "old" && inFile != "hotfix" || inRun != inFile && inRun != "" { // a run fails if the mirror lacks its commit
+			t.Errorf("prod has %q, and runs %q", inFile, inRun)
+		}
+		w.expectSame("qa before the next lock", "tested", w.inRuns("qa"))
 		w.lock(0)
-		w.expectCommits("prod:hotfix qa:tested", "prod")
+		w.expectCommits("prod:" + inFile + " qa:tested")
 	}
 }
 
-// One side removes dev's call, which drops the pin. The other has applied a new call at the pinned commit.
+// One side removes dev's call, which marks its block as removed. The other has applied a new call at that commit.
 func TestMergeKeepsThePinOfACallThatOneSideAdds(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchTeam(t, "dev")

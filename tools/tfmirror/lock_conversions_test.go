@@ -1,13 +1,20 @@
 package main
 
 import (
-	"regexp"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
 // These tests turn a root module into a Terragrunt unit, or the reverse.
+
+// keepOnlyVersions deletes a directory, and puts its versions file into another, or the same.
+func (w *team) keepOnlyVersions(old, now string) {
+	text := w.read(old + "/" + tfversions.FileName)
+	w.remove(old)
+	w.write(now+"/"+tfversions.FileName, text)
+}
 
 func TestConvertedDirectoryKeepsThePinOfAModule(t *testing.T) {
 	t.Parallel()
@@ -35,13 +42,9 @@ func TestConvertedDirectoryKeepsThePinOfAModule(t *testing.T) {
 				w.publish("net", "1.1.0")
 				w.lockAndCommit("--upgrade", "--root=//old/dev")
 
-				w.remove("old/dev")
+				w.keepOnlyVersions("old/dev", dir)
 				forms[1](w, dir)
-				if dir == "old/dev" {
-					w.relock()
-				} else {
-					w.relock(regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput)))
-				}
+				w.relock()
 				w.expectMentions(w.lock(0, "--tree", "--root=//"+dir), map[string]int{"1.1.0": 1, "1.0.0": 0})
 				w.expectOnlyVersion("old/prod", "net", "1.0.0")
 				w.gate(0)
@@ -71,7 +74,7 @@ func newAppTeam(t *testing.T, form func(*branchTeam, string)) (w *branchTeam, co
 	return w, w.advance("new")
 }
 
-// providers.json has some of a unit's pins under its file, and others under its directory. Any --moved has to carry all of them.
+// --moved is needless, and does no harm in any spelling.
 func TestMovedDirectoryKeepsItsPinsUnderEachName(t *testing.T) {
 	t.Parallel()
 	unit, rootModule := (*branchTeam).appAsUnit, (*branchTeam).appAsRootModule
@@ -89,11 +92,11 @@ func TestMovedDirectoryKeepsItsPinsUnderEachName(t *testing.T) {
 			w, commit := newAppTeam(t, c.before)
 			w.lockAndCommit("--upgrade="+sourceNamed("widget"), "--upgrade="+sourceNamed("net"), "--upgrade="+w.source, "--root=//old/dev")
 
-			w.remove("old")
+			w.keepOnlyVersions("old/dev", "live/dev")
 			c.after(w, "live/dev")
 			w.write("typo/main.tf", "module {") // so that the run keeps the pins which it has not decided
 			w.lock(codeInput, "--moved="+c.moved)
-			w.expectMentions(w.read("providers.json"), map[string]int{"pin of old": 0, "pin of live/dev": 3})
+			w.expectSame("versions", []string{"1.1.0", commit, "1.1.0"}, w.team.recordOf("live/dev").All().Versions())
 
 			w.remove("typo")
 			w.lock(0)
@@ -104,15 +107,15 @@ func TestMovedDirectoryKeepsItsPinsUnderEachName(t *testing.T) {
 	}
 }
 
-// The check has no --moved, so it has to find the unit's pins under their former name by itself.
+// The check has to find the unit's versions under their former path.
 func TestCheckFollowsAUnitThatBecomesARootModuleElsewhere(t *testing.T) {
 	w, _ := newAppTeam(t, (*branchTeam).appAsUnit)
 	w.lock(0, "--upgrade")
 	w.lockAndCommit("--upgrade="+sourceNamed("net")+":1.0.0", "--root=//old/dev")
 
-	w.remove("old")
+	w.keepOnlyVersions("old/dev", "live/dev")
 	w.appAsRootModule("live/dev")
-	w.lock(0, "--moved=old/dev=live/dev")
+	w.lock(0)
 	w.expectOnlyVersion("live/dev", "net", "1.0.0")
 	w.gate(0)
 }
@@ -135,7 +138,7 @@ func TestConvertedDirectoryKeepsANestedPinWhileItsCallerIsRaised(t *testing.T) {
 			w.publish("subnet", "1.1.0")
 			w.lockAndCommit("--upgrade", "--root=//dev")
 
-			w.remove("dev")
+			w.keepOnlyVersions("dev", "dev")
 			forms[1](w)
 			w.write("app/main.tf", needs("net", "2.0.0"))
 			w.lock(0)

@@ -43,7 +43,7 @@ func TestRenameOverAnUpgradeOfABranchIsAskedAbout(t *testing.T) {
 			w.expectMentions(w.lock(codeInput), map[string]int{"--moved=dev=test": 1, "--deleted=dev": 1})
 			w.lock(0, "--moved=dev=test")
 			w.lock(0)
-			w.expectCommits("ahead:newest behind:old extra:shared fx:shared prod:shared test:tried", "ahead", "behind", "test")
+			w.expectCommits("ahead:newest behind:old extra:shared fx:shared prod:shared test:tried")
 		})
 	}
 }
@@ -86,7 +86,7 @@ func TestDeletionOfADirectoryWithAPinnedCommitIsNoRename(t *testing.T) {
 			w.commit()
 			addAndDelete(w)
 			w.lock(0)
-			w.expectCommits("ahead:tried behind:old new:shared prod:shared", "ahead", "behind")
+			w.expectCommits("ahead:tried behind:old new:shared prod:shared")
 		})
 	}
 }

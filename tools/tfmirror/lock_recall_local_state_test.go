@@ -44,7 +44,7 @@ func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
 			w.lockAndCommit()
 			w.write(dir+"/main.tf", call)
 			w.relock()
-			w.expectCommits("dev:tried prod:old", dir)
+			w.expectCommits("dev:tried prod:old")
 		})
 	}
 }

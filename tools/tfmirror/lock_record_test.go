@@ -254,7 +254,7 @@ func TestLostLockfileChangesNoCommit(t *testing.T) {
 		w.lockWithoutRecording(0)
 		w.expectSame("changes after the lock target", "", w.git("diff"))
 		w.write(bazelLock, lockfile)
-		w.expectCommits("dev:untried prod:tried", "dev")
+		w.expectCommits("dev:untried prod:tried")
 	}
 }
 

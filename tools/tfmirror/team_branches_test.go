@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/serve/locate"
@@ -59,9 +60,8 @@ func (w *branchTeam) advance(name string, configuration ...string) (commit strin
 	return commit
 }
 
-// expectCommits compares the commits of main with a text such as "dev:new prod:old", in --tree and under with_mirror. pinned are the
-// directories with a pin.
-func (w *branchTeam) expectCommits(want string, pinned ...string) {
+// expectCommits compares the commits of main with a text such as "dev:new prod:old", in --tree and under with_mirror.
+func (w *branchTeam) expectCommits(want string) {
 	w.Helper()
 	var view struct{ Roots []resolution.Tree }
 	w.must(json.Unmarshal([]byte(w.lock(0, "--tree", "--json")), &view))
@@ -90,6 +90,12 @@ func (w *branchTeam) expectServed(dir, name string) {
 	if copies, _ := filepath.Glob(w.path(dir + "/.terraform/modules/*/" + name + "/main.tf")); len(copies) == 0 {
 		w.Errorf("with_mirror does not give %s the commit %q", dir, name)
 	}
+}
+
+// commitInFile returns the commit in a directory's current block of a Git ref, or "".
+func (w *team) commitInFile(dir, source string) string {
+	w.Helper()
+	return strings.Join(w.recordOf(dir).All().Of(source).Where(tfversions.Block.IsCurrent).Versions(), " ")
 }
 
 // gitRequests returns the number of requests that the Git host gets during some steps.

@@ -7,8 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -50,10 +53,23 @@ func (w *team) stored() map[string]string {
 		name = path.Join(filepath.Base(filepath.Dir(name)), ".terraform.lock.hcl")
 		files[name] = w.read(name)
 	}
+	for _, name := range w.versionsFileNames() {
+		files[name] = w.read(name)
+	}
 	return files
 }
 
+func (w *team) versionsFileNames() []string {
+	names, err := doublestar.Glob(os.DirFS(w.dir), "**/"+tfversions.FileName)
+	w.must(err)
+	return names
+}
+
+// restore returns to a result of stored.
 func (w *team) restore(files map[string]string) {
+	for _, name := range w.versionsFileNames() {
+		w.must(os.Remove(w.path(name)))
+	}
 	for name, text := range files {
 		if w.write(name, text); text == "" {
 			w.must(os.Remove(w.path(name)))

@@ -78,8 +78,13 @@ func (w *gitTeam) locked() fact.ModulePackage {
 	return p
 }
 
-// editRecord replaces the fact of the source. providers.json gets the same commit, because its own would take precedence.
+// editRecord replaces the fact of the source. providers.json and the versions files get the same commit.
 func (w *gitTeam) editRecord(p fact.ModulePackage) {
+	if old := w.locked().Commit; old != "" && p.Commit != "" {
+		for _, name := range w.versionsFileNames() {
+			w.replace(name, old, p.Commit)
+		}
+	}
 	if key := fact.ModulePackageKey(w.source); w.decisions()[key] != "" {
 		file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
 		w.must(err)

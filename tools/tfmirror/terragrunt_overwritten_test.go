@@ -88,7 +88,8 @@ func TestIgnoredLockDecidesForAFileThatMayBeOverwritten(t *testing.T) {
 			w.relock()
 			w.expectUnit("overwrites", "", "2.0.0")
 			w.expectUnit("skips", "~> 1.0", "1.0.0")
-			w.expectMentions(w.read("providers.json"), map[string]int{"acme/gadget:": 1, "unpublished": 0, "state of": 0})
+			w.expectMentions(w.read("providers.json"), map[string]int{`acme/gadget"`: 1, "unpublished": 0})
+			w.expectMentions(w.read("skips/locked.tfversions"), map[string]int{"gadget": 1, "= true": 0})
 
 			locked := w.stored()
 			w.remove("overwrites/.terraform.lock.hcl") // as in CI
@@ -99,7 +100,7 @@ func TestIgnoredLockDecidesForAFileThatMayBeOverwritten(t *testing.T) {
 
 			w.commit()
 			w.move("overwrites", "renamed")
-			w.lock(0, "--moved=overwrites=renamed")
+			w.lock(0)
 			w.expectUnit("renamed", "", "2.0.0")
 			w.expectUnit("skips", "~> 1.0", "1.0.0")
 			w.gate(0)
@@ -107,7 +108,7 @@ func TestIgnoredLockDecidesForAFileThatMayBeOverwritten(t *testing.T) {
 			w.commit()
 			w.move("skips", "legacy")
 			w.move("renamed", "skips")
-			w.lock(0, "--moved=skips=legacy", "--moved=renamed=skips")
+			w.lock(0)
 			w.expectUnit("skips", "", "2.0.0")
 			w.expectUnit("legacy", "~> 1.0", "1.0.0")
 			w.gate(0)
@@ -124,7 +125,7 @@ func TestFileThatMayBeOverwrittenKeepsAProviderThatIsRequiredElsewhere(t *testin
 	w.write("unit/terragrunt.hcl", deploys("../lib")+generatesFile("versions.tf", "${get_platform()}", needs("widget", ">= 1.0")))
 	w.commit()
 	w.lock(0)
-	w.expectMentions(w.read("providers.json"), map[string]int{`"version": "1.0.0"`: 1, `"2.0.0"`: 0})
+	w.expectMirror("widget/1.0.0")
 	w.gate(0)
 }
 

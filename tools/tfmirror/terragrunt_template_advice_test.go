@@ -26,7 +26,7 @@ func TestAdviceForAStackWhoseNewCommitChangesItsUnits(t *testing.T) {
 			for _, unit := range units {
 				w.expectUnit("live/dev/.terragrunt-stack/env/.terragrunt-stack/"+unit, "4.0.0", "4.0.0")
 			}
-			w.expectStack(prodStack, "", "3.0.0")
+			w.expectStack(prodStack, "3.0.0")
 			w.gate(0)
 		})
 	}
@@ -45,7 +45,7 @@ func TestRefusalForOneUnitNamesNoUnitThatOnlyTheNewCommitHas(t *testing.T) {
 	_, advice, _ := strings.Cut(w.lock(codeInput, upgradeCatalog, one), "add: ")
 	w.relock(append(strings.Fields(advice), upgradeCatalog, one)...)
 	w.expectUnit("live/dev/.terragrunt-stack/env/.terragrunt-stack/network", "4.0.0", "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(prodStack, "3.0.0")
 }
 
 func TestFirstLockOfAStackOffersToRunTheStack(t *testing.T) {
@@ -63,8 +63,10 @@ func TestUndoneTrialOfOneUnitIsOfferedTheCommitOfItsStack(t *testing.T) {
 	w.lock(0)
 	w.write(prodStack, branchBlocks)
 	offered := w.offeredFlags(w.lock(0))
-	w.expectStack(prodStack, tip, "4.0.0")
+	w.expectStack(prodStack, "4.0.0")
 	w.relock(offered...)
+	w.expectStack(prodStack, "3.0.0")
+	w.relock("--prune")
 	w.expectSame("files", committed, w.stored())
 }
 
@@ -78,12 +80,12 @@ func TestAdviceForAModuleThatCapsAProviderOfOneUnit(t *testing.T) {
 			"units/app/terragrunt.hcl": generatesFile("main.tf", "overwrite", call+needs("widget", "3.0.0")),
 		})
 	}
-	release("< 2.0")
+	capped := release("< 2.0")
 	w.lockAndCommit("--upgrade")
-	lifted := release(">= 1.0")
+	release(">= 1.0")
 	w.write(devStack, branchBlocks+remoteBlock("unit", "app", "units/app?ref=main"))
 	w.relock(w.offeredFlags(w.lock(codeInput))...)
-	w.expectStack(devStack, lifted, "3.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "3.0.0")
+	w.expectStackAt(prodStack, capped, "3.0.0")
 	w.gate(0)
 }

@@ -27,7 +27,8 @@ func (w *catalogTeam) release(version string, more registry.Files) string {
 		"stacks/env/terragrunt.stack.hcl": remoteBlock("unit", "net", "units/net?ref=main"),
 	}
 	maps.Copy(files, more)
-	return w.push(">= 1.0", files)
+	w.released[version] = w.push(">= 1.0", files)
+	return w.released[version]
 }
 
 var branchBlocks = remoteBlock("unit", "db", "units/db?ref=main") + remoteBlock("stack", "env", "stacks/env?ref=main")
@@ -42,12 +43,17 @@ func newBranchCatalogTeam(t *testing.T) *catalogTeam {
 	return w
 }
 
-// expectStack compares the pinned commit of all that a stack generates, and the version of widget in its units.
-func (w *catalogTeam) expectStack(file, commit, version string, moreUnits ...string) {
+// expectStack requires the commit of a release for all that a stack generates, and its version of widget in the units.
+func (w *catalogTeam) expectStack(file, version string, moreUnits ...string) {
+	w.Helper()
+	w.expectStackAt(file, w.released[version], version, moreUnits...)
+}
+
+func (w *catalogTeam) expectStackAt(file, commit, version string, moreUnits ...string) {
 	w.Helper()
 	for _, name := range append(moreUnits, "db", "env", "env/.terragrunt-stack/net") {
 		dir := path.Join(path.Dir(file), ".terragrunt-stack", name)
-		w.expectSame("commit of "+dir, []string{commit}, w.recordOf(dir).All().Of(catalogBranch).Versions())
+		w.expectSame("commit of "+dir, commit, w.commitInFile(dir, catalogBranch))
 		if name != "env" {
 			w.expectUnit(dir, version, version)
 		}
@@ -57,10 +63,10 @@ func (w *catalogTeam) expectStack(file, commit, version string, moreUnits ...str
 func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
-	tested := w.release("4.0.0", nil)
+	w.release("4.0.0", nil)
 	w.relock(upgradeCatalog, inDev)
-	w.expectStack(devStack, tested, "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "4.0.0")
+	w.expectStack(prodStack, "3.0.0")
 	w.gate(0)
 	w.commit()
 
@@ -74,12 +80,12 @@ func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
 	w.write(devStack, remoteBlock("unit", "new", "units/net?ref=main")+branchBlocks)
 	w.lock(codeDifference, "--check")
 	w.expectMentions(w.relock(), map[string]int{pin.ErrStackCommit.Error(): 1})
-	w.expectStack(devStack, tested, "4.0.0", "new")
+	w.expectStack(devStack, "4.0.0", "new")
 	w.commit()
 
 	w.relock("--upgrade", inProd, "--like=//live/dev/...")
-	w.expectStack(devStack, "", "4.0.0", "new")
-	w.expectStack(prodStack, "", "4.0.0")
+	w.expectStack(devStack, "4.0.0", "new")
+	w.expectStack(prodStack, "4.0.0")
 	w.gate(0)
 }
 
@@ -91,19 +97,19 @@ func TestUnitsOfAStackMoveTogether(t *testing.T) {
 	_, advice, _ := strings.Cut(w.lock(codeInput, upgradeCatalog, one), "add: ")
 	w.expectSame("files", locked, w.stored())
 	w.relock(append(strings.Fields(strings.ReplaceAll(advice, "'", "")), upgradeCatalog, one)...)
-	w.expectStack(devStack, tip, "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "4.0.0")
+	w.expectStack(prodStack, "3.0.0")
 
-	later := w.release("5.0.0", registry.Files{"units/new/terragrunt.hcl": generates(needs("widget", "5.0.0"))})
+	w.release("5.0.0", registry.Files{"units/new/terragrunt.hcl": generates(needs("widget", "5.0.0"))})
 	w.write(devStack, branchBlocks+remoteBlock("unit", "new", "units/new?ref=main"))
 	_, advice, _ = strings.Cut(w.lock(codeNetwork), "'"+upgradeCatalog+"'")
 	advice, _, _ = strings.Cut(advice, "\n")
 	w.relock(append(strings.Fields(advice), upgradeCatalog)...)
-	w.expectStack(devStack, later, "5.0.0", "new")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "5.0.0", "new")
+	w.expectStack(prodStack, "3.0.0")
 
 	w.relock(upgradeCatalog+":"+tip, "--root=//live/prod/...")
-	w.expectStack(prodStack, "", "4.0.0") // the oldest commit is the shared one
+	w.expectStack(prodStack, "4.0.0")
 }
 
 func TestMergeOfANewUnitKeepsTheUpgradeOfItsStack(t *testing.T) {
@@ -112,7 +118,7 @@ func TestMergeOfANewUnitKeepsTheUpgradeOfItsStack(t *testing.T) {
 	w.release("4.0.0", nil)
 	w.relock(upgradeCatalog, inDev)
 	w.commit()
-	tip := w.release("5.0.0", nil)
+	w.release("5.0.0", nil)
 	w.diverge(func() { w.lock(0, upgradeCatalog, inDev) }, func() {
 		w.write(devStack, remoteBlock("unit", "a", "units/net?ref=main")+branchBlocks) // it sorts first
 		w.lock(0)
@@ -121,8 +127,8 @@ func TestMergeOfANewUnitKeepsTheUpgradeOfItsStack(t *testing.T) {
 		w.take("--ours", ".json", bazelLock)
 	}
 	w.relock()
-	w.expectStack(devStack, tip, "5.0.0", "a")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "5.0.0", "a")
+	w.expectStack(prodStack, "3.0.0")
 }
 
 func TestNonASCIIStringOfATemplateSurvivesTheLock(t *testing.T) {
@@ -145,15 +151,15 @@ func TestUpgradeFollowsARenamedTemplate(t *testing.T) {
 	w := newBranchCatalogTeam(t)
 	w.publish("widget", "4.0.0")
 	unit := deploys(catalogRepository+"//modules/network?ref=main") + generates(needs("widget", "4.0.0"))
-	tip := w.catalog.Commit(registry.Files{
+	w.released["4.0.0"] = w.catalog.Commit(registry.Files{
 		"modules/network/main.tf": "", "units/db/terragrunt.hcl": unit, "units/network/terragrunt.hcl": unit,
 		"stacks/env/terragrunt.stack.hcl": remoteBlock("unit", "net", "units/network?ref=main"),
 	})
 	w.relock(upgradeCatalog, inDev)
-	w.expectStack(devStack, tip, "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(devStack, "4.0.0")
+	w.expectStack(prodStack, "3.0.0")
 	w.relock("--upgrade")
-	w.expectStack(prodStack, "", "4.0.0")
+	w.expectStack(prodStack, "4.0.0")
 }
 
 func TestFailedUpgradeOfOneUnitHoldsItsStackBack(t *testing.T) {
@@ -179,7 +185,7 @@ func TestTwoSpellingsOfARefNeedOneCommitInAStack(t *testing.T) {
 	w.write(devStack, shallow)
 	w.relock()
 	w.expectUnit("live/dev/.terragrunt-stack/shallow", "4.0.0", "4.0.0")
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(prodStack, "3.0.0")
 }
 
 func TestManyUnitsOfACatalogCostNoMoreRequests(t *testing.T) {
@@ -226,7 +232,7 @@ func TestRestoredUnitFollowsItsUpgradedStack(t *testing.T) {
 	w.lockAndCommit(upgradeCatalog)
 	w.write(devStack, branchBlocks)
 	w.relock()
-	w.expectStack(devStack, "", "4.0.0")
+	w.expectStack(devStack, "4.0.0")
 }
 
 func TestNewUnitOfAStackIsOfferedNoCommitOfItsOwn(t *testing.T) {
@@ -234,5 +240,5 @@ func TestNewUnitOfAStackIsOfferedNoCommitOfItsOwn(t *testing.T) {
 	w.release("4.0.0", nil)
 	w.write(prodStack, remoteBlock("unit", "new", "units/net?ref=main")+branchBlocks)
 	w.expectMentions(w.lock(0, "--json"), map[string]int{`"locked_ref"`: 0})
-	w.expectStack(prodStack, "", "3.0.0", "new")
+	w.expectStack(prodStack, "3.0.0", "new")
 }

@@ -7,14 +7,13 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 )
 
 // Terragrunt downloads the tip of a template that is not locked. These tests lock such a stack, while dev has an older commit.
 
 // newListedStackTeam has committed prod below `# tf:terragrunt listed`, and has removed that directive since. The branch has moved on.
-func newListedStackTeam(t *testing.T) (w *catalogTeam, tip string) {
-	w = newCatalogTeam(t)
+func newListedStackTeam(t *testing.T) *catalogTeam {
+	w := newCatalogTeam(t)
 	w.release("3.0.0", nil)
 	w.write(devStack, branchBlocks)
 	w.write(prodStack, branchBlocks)
@@ -22,18 +21,20 @@ func newListedStackTeam(t *testing.T) (w *catalogTeam, tip string) {
 	w.write("live/dev/BUILD.bazel", "# tf:terragrunt\n")
 	w.lockAndCommit()
 	w.remove("live/BUILD.bazel")
-	return w, w.release("4.0.0", nil)
+	w.release("4.0.0", nil)
+	return w
 }
 
 func TestListedStackKeepsTheTipThatItHasRun(t *testing.T) {
-	w, tip := newListedStackTeam(t)
+	w := newListedStackTeam(t)
 	const newStack = "live/qa/terragrunt.stack.hcl"
 	w.write(newStack, branchBlocks)
 	w.lock(codeDifference, "--check")
 	w.expectMentions(w.relock(), map[string]int{"warning: " + prodStack: 1, "share a commit": 0})
-	w.expectStack(prodStack, tip, "4.0.0")
-	w.expectStack(devStack, "", "3.0.0")
-	w.expectStack(newStack, "", "3.0.0")
+	w.expectStack(prodStack, "4.0.0")
+	w.expectStack(devStack, "3.0.0")
+	w.expectStack(newStack, "3.0.0")
+	w.expectMentions(w.read("live/prod/locked.tfversions"), map[string]int{"source_locked": 0})
 	w.gate(0)
 
 	locked := w.stored()
@@ -44,24 +45,23 @@ func TestListedStackKeepsTheTipThatItHasRun(t *testing.T) {
 
 func TestListedStackWaitsForItsServer(t *testing.T) {
 	testtools.Long(t)
-	w, tip := newListedStackTeam(t)
+	w := newListedStackTeam(t)
 	const requests = 2 // for the locked templates, and for the tip
 	w.reg.Host("git.acme.test").FailNext(registry.EndpointGit, requests, registry.Fault{Status: http.StatusForbidden})
 	w.lock(codeNetwork)
 	w.relock()
-	w.expectStack(prodStack, tip, "4.0.0")
+	w.expectStack(prodStack, "4.0.0")
 }
 
-func TestRecalledCommitOfAStackComesBeforeTheTip(t *testing.T) {
+func TestStackThatWasListedForAWhileGetsTheTip(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	w.write("live/BUILD.bazel", "# tf:terragrunt listed\n")
 	w.lockAndCommit()
 	w.release("4.0.0", nil)
 	w.remove("live/BUILD.bazel")
-	out := w.relock()
-	w.expectUnit("live/prod/.terragrunt-stack/db", "3.0.0", "3.0.0")
-	w.expectMentions(out, map[string]int{"was locked here before": 2}) // the commit, and widget
+	w.relock()
+	w.expectStack(prodStack, "4.0.0")
 }
 
 func TestStackKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
@@ -73,21 +73,47 @@ func TestStackKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 	w.write(qaStack, tagged)
 	w.write(prodStack, tagged+strings.ReplaceAll(branchBlocks, "ref=main", `ref=${get_env("REF")}`))
 	w.lockAndCommit()
-	tip := w.release("4.0.0", nil)
+	w.release("4.0.0", nil)
 	w.write(prodStack, tagged+branchBlocks)
 	w.write(qaStack, tagged+branchBlocks)
 	w.commit()
 	w.relock()
-	w.expectStack(prodStack, tip, "4.0.0")
-	w.expectStack(devStack, "", "3.0.0")
-	w.expectStack(qaStack, "", "3.0.0") // its blocks are new
+	w.expectStack(prodStack, "4.0.0")
+	w.expectStack(devStack, "3.0.0")
+	w.expectStack(qaStack, "3.0.0") // its blocks are new
 	w.gate(0)
+}
+
+// expectOnCatalog requires one commit of the catalog's branch for some directories, and that none is marked as unlocked.
+func (w *catalogTeam) expectOnCatalog(commit string, dirs ...string) {
+	w.Helper()
+	for _, dir := range dirs {
+		w.expectSame("commit of "+dir, commit, w.commitInFile(dir, catalogBranch))
+		w.expectSame(dir+" is marked", false, w.recordOf(dir).IsUnlocked)
+	}
+}
+
+func TestUnitThatWasUnlockedForAWhileGetsTheTip(t *testing.T) {
+	w := newCatalogTeam(t)
+	onMain, old := deploys(catalogRepository+"//modules/net?ref=main"), w.push("< 2.0", nil)
+	w.write("live/dev/terragrunt.hcl", onMain)
+	w.write("live/prod/terragrunt.hcl", onMain)
+	w.lockAndCommit()
+	w.replace("live/dev/terragrunt.hcl", "main", `${get_env("REF")}`)
+	w.lock(codeDifference, "--check")
+	w.lockAndCommit()
+	tip := w.push("!= 1.5", nil)
+	w.write("live/dev/terragrunt.hcl", onMain)
+	w.relock()
+	w.expectOnCatalog(tip, "live/dev")
+	w.expectOnCatalog(old, "live/prod")
 }
 
 func TestUnitKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 	w := newCatalogTeam(t)
 	onMain := deploys(catalogRepository + "//modules/net?ref=main")
-	w.catalog.Tag("v3.0.0", w.push("< 2.0", registry.Files{"modules/old/main.tf": ""}))
+	old := w.push("< 2.0", registry.Files{"modules/old/main.tf": ""})
+	w.catalog.Tag("v3.0.0", old)
 	w.write("live/dev/terragrunt.hcl", onMain)
 	w.write("live/prod/terragrunt.hcl", strings.Replace(onMain, "main", `${get_env("REF")}`, 1))
 	w.write("live/locked/terragrunt.hcl", strings.Replace(onMain, "//modules/net?ref=main", "//modules/old?ref=v3.0.0", 1))
@@ -97,7 +123,8 @@ func TestUnitKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 		w.write("live/"+dir+"/terragrunt.hcl", onMain)
 	}
 	w.relock()
-	w.expectMentions(w.read("providers.json"), map[string]int{`"commit": "` + tip + `", "wanted_by": ["pin of live/prod"]`: 1, `"branch"`: 1})
+	w.expectOnCatalog(tip, "live/prod", "live/locked")
+	w.expectOnCatalog(old, "live/dev", "live/copy")
 	w.gate(0)
 	locked := w.stored()
 	w.push(">= 1.0", nil)
@@ -105,12 +132,12 @@ func TestUnitKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 	w.expectSame("files after a second lock", locked, w.stored())
 }
 
-func TestUnitAddedSinceTheLastLockKeepsTheTipThatItHasRun(t *testing.T) {
+func TestNewUnitIsMarkedIfItRunsUnlocked(t *testing.T) {
 	w := newCatalogTeam(t)
 	onMain := deploys(catalogRepository + "//modules/net?ref=main")
 	withRef := func(ref string) string { return strings.Replace(onMain, "main", "${"+ref+"}", 1) }
 	fromRoot := "locals {\nref = read_terragrunt_config(\"../ref.hcl\").locals.ref\n}\n" + withRef("local.ref")
-	w.push("< 2.0", nil)
+	old := w.push("< 2.0", nil)
 	w.write("live/dev/terragrunt.hcl", onMain)
 	w.lockAndCommit()
 	w.write("live/own/terragrunt.hcl", withRef(`get_env("REF")`))
@@ -119,7 +146,8 @@ func TestUnitAddedSinceTheLastLockKeepsTheTipThatItHasRun(t *testing.T) {
 	w.write("live/typo/terragrunt.hcl", withRef("local.misspelled"))
 	w.write("live/default/terragrunt.hcl", withRef(`get_env("REF", "main")`))
 	w.write("live/copy/terragrunt.hcl", `inputs = { a = get_env("A") }`+"\n"+withRef(`"main"`))
-	w.commit()
+	w.lock(codeDifference, "--check")
+	w.lockAndCommit()
 	tip := w.push("!= 1.5", nil)
 	for _, dir := range []string{"own", "typo", "copy"} {
 		w.write("live/"+dir+"/terragrunt.hcl", onMain)
@@ -128,12 +156,12 @@ func TestUnitAddedSinceTheLastLockKeepsTheTipThatItHasRun(t *testing.T) {
 	w.write("prod/ref.hcl", `locals { ref = "main" }`)
 	w.write("prod/copy/terragrunt.hcl", fromRoot)
 	w.relock()
-	pinOf := `"commit": "` + tip + `", "wanted_by": ["pin of `
-	w.expectMentions(w.read("providers.json"), map[string]int{pinOf + "live/own": 1, pinOf + "prod/net": 1, `"branch"`: 2})
+	w.expectOnCatalog(tip, "live/own", "prod/net")
+	w.expectOnCatalog(old, "live/dev", "live/typo", "live/default", "live/copy", "prod/copy")
 	w.gate(0)
 }
 
-func TestStackAddedSinceTheLastLockKeepsTheTipThatItHasRun(t *testing.T) {
+func TestNewStackIsMarkedIfItRunsUnlocked(t *testing.T) {
 	w := newCatalogTeam(t)
 	w.release("3.0.0", nil)
 	const qaStack, listedStack = "live/qa/terragrunt.stack.hcl", "live/listed/terragrunt.stack.hcl"
@@ -143,44 +171,23 @@ func TestStackAddedSinceTheLastLockKeepsTheTipThatItHasRun(t *testing.T) {
 	w.write(qaStack, branchBlocks+remoteBlock("unit", "other", `units/net?ref=${get_env("REF")}`))
 	w.write(listedStack, branchBlocks)
 	w.write("live/listed/BUILD.bazel", "# tf:terragrunt listed\n")
-	w.commit()
-	tip := w.release("4.0.0", nil)
+	w.lock(codeDifference, "--check")
+	w.lockAndCommit()
+	w.release("4.0.0", nil)
 	w.write(prodStack, branchBlocks)
 	w.remove("live/listed/BUILD.bazel")
 	w.relock()
-	w.expectStack(prodStack, tip, "4.0.0")
-	w.expectStack(listedStack, tip, "4.0.0")
-	w.expectStack(devStack, "", "3.0.0")
-	w.expectStack(qaStack, "", "3.0.0")
-	w.gate(0)
-}
-
-func TestDefaultThatAnEarlierReleaseCouldNotLockKeepsTheTip(t *testing.T) {
-	w := newCatalogTeam(t)
-	onMain := deploys(catalogRepository + "//modules/net?ref=main")
-	byDefault := strings.Replace(onMain, "main", `${get_env("REF", "main")}`, 1)
-	w.push("< 2.0", nil)
-	w.write("live/dev/terragrunt.hcl", onMain)
-	w.relock()
-	earlier, err := mirrorjson.Parse([]byte(w.read("providers.json")))
-	w.must(err)
-	earlier.Record = nil
-	w.write("providers.json", string(earlier.Format()))
-	w.commit()
-	w.write("live/late/terragrunt.hcl", byDefault)
-	w.write("live/copy/terragrunt.hcl", onMain)
-	w.commit()
-	w.write("live/new/terragrunt.hcl", byDefault)
-	tip := w.push("!= 1.5", nil)
-	w.relock()
-	w.expectMentions(w.read("providers.json"), map[string]int{`"commit": "` + tip + `", "wanted_by": ["pin of live/late"]`: 1, `"branch"`: 1})
+	w.expectStack(prodStack, "4.0.0")
+	w.expectStack(listedStack, "4.0.0")
+	w.expectStack(devStack, "3.0.0")
+	w.expectStack(qaStack, "3.0.0")
 	w.gate(0)
 }
 
 func TestShallowCloneGivesTheTipOnlyToAUnitThatHasRunIt(t *testing.T) {
 	w := newCatalogTeam(t)
 	onMain := deploys(catalogRepository + "//modules/net?ref=main")
-	w.push("< 2.0", nil)
+	old := w.push("< 2.0", nil)
 	w.write("live/dev/terragrunt.hcl", onMain)
 	for _, dir := range []string{"edited", "kept"} {
 		w.write("live/"+dir+"/terragrunt.hcl", strings.Replace(onMain, "main", `${get_env("REF")}`, 1))
@@ -194,20 +201,16 @@ func TestShallowCloneGivesTheTipOnlyToAUnitThatHasRunIt(t *testing.T) {
 	w.commit()
 	w.write(".git/shallow", strings.TrimSpace(w.git("rev-parse", "HEAD"))+"\n")
 	w.write("live/edited/terragrunt.hcl", onMain)
-	before := w.stored()
-	w.expectMentions(w.lock(2), map[string]int{"live/copy": 1, "live/edited": 0, "live/kept": 0, "git fetch --unshallow": 1})
-	w.expectSame("files after a refusal", before, w.stored())
-	w.remove(".git/shallow")
 	w.relock()
-	pinOf := `"commit": "` + tip + `", "wanted_by": ["pin of `
-	w.expectMentions(w.read("providers.json"), map[string]int{pinOf + "live/edited": 1, pinOf + "live/kept": 1, `"branch"`: 2})
+	w.expectOnCatalog(tip, "live/edited", "live/kept")
+	w.expectOnCatalog(old, "live/dev", "live/copy")
 	w.gate(0)
 }
 
 func TestUnitThatHadNoRemoteSourceGetsTheSharedCommit(t *testing.T) {
 	w := newCatalogTeam(t)
 	onMain := deploys(catalogRepository + "//modules/net?ref=main")
-	w.push("< 2.0", nil)
+	old := w.push("< 2.0", nil)
 	w.write("live/dev/terragrunt.hcl", onMain)
 	w.write("live/root.hcl", "inputs = {}\n")
 	w.write("lib/main.tf", "locals {}\n")
@@ -229,36 +232,38 @@ func TestUnitThatHadNoRemoteSourceGetsTheSharedCommit(t *testing.T) {
 	w.write("live/local/terragrunt.hcl", onMain)
 	w.write("prod/root.hcl", onMain)
 	w.relock()
-	w.expectMentions(w.read("providers.json"), map[string]int{`"commit": "` + tip + `", "wanted_by": ["pin of prod/net"]`: 1, `"branch"`: 1})
+	w.expectOnCatalog(tip, "prod/net")
+	w.expectOnCatalog(old, "live/dev", "live/local", "live/plain", "live/empty", "live/including")
 	w.gate(0)
 }
 
 // newLateStackTeam has added prod after the last lock, so nothing tells that it has run.
-func newLateStackTeam(t *testing.T) (w *catalogTeam, tip string) {
-	w = newCatalogTeam(t)
+func newLateStackTeam(t *testing.T) *catalogTeam {
+	w := newCatalogTeam(t)
 	w.release("3.0.0", nil)
 	w.write(devStack, branchBlocks)
 	w.lockAndCommit()
 	w.write(prodStack, branchBlocks)
 	w.commit()
-	return w, w.release("4.0.0", nil)
+	w.release("4.0.0", nil)
+	return w
 }
 
 func TestStackThatLooksNewIsOfferedTheTip(t *testing.T) {
 	testtools.Long(t)
-	w, tip := newLateStackTeam(t)
+	w := newLateStackTeam(t)
 	out := w.relock()
 	w.expectMentions(out, map[string]int{"has run with unlocked templates": 1})
-	w.expectStack(prodStack, "", "3.0.0")
+	w.expectStack(prodStack, "3.0.0")
 	w.relock(w.offeredFlags(out)...)
-	w.expectStack(prodStack, tip, "4.0.0")
-	w.expectStack(devStack, "", "3.0.0")
+	w.expectStack(prodStack, "4.0.0")
+	w.expectStack(devStack, "3.0.0")
 	w.gate(0)
 }
 
 func TestUpgradeOfSomethingElseStillOffersAStackTheTip(t *testing.T) {
 	testtools.Long(t)
-	w, _ := newLateStackTeam(t)
+	w := newLateStackTeam(t)
 	for _, c := range []struct {
 		flags  []string
 		offers int

@@ -27,7 +27,7 @@ func TestUnitWithAnUnknownSourceKeepsItsProvider(t *testing.T) {
 	w.write("unit/terragrunt.hcl", deploys("../modules/net"))
 	w.relock()
 	w.expectUnit("unit", ">= 1.0", "2.0.0")
-	w.expectMentions(w.read("providers.json"), map[string]int{"state of": 0})
+	w.expectMentions(w.read("unit/locked.tfversions"), map[string]int{"= true": 0, "source_locked": 0})
 }
 
 func TestProviderOfAnUnknownSourceIsNotReportedAsUnused(t *testing.T) {

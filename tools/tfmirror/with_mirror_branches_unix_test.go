@@ -50,7 +50,7 @@ func (u branchUser) expect(want, dir, command string) {
 		got = "not planned"
 	case !o.passed:
 		got = "failed"
-	case strings.Contains(o.output, "calls of a Git branch"):
+	case strings.Contains(o.output, "has no commit of"):
 		got = "warned"
 	}
 	if got != want {
@@ -89,7 +89,23 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 	u.lock(0)
 	u.gate(0)
 	u.expect("silent", "dev", "--locked terraform plan")
-	u.expectCommits("dev:merged library:old prod:old qa:old", "dev")
+	u.expectCommits("dev:merged library:old prod:old qa:old")
+}
+
+func TestReturnToABranchThatAnotherCallFollowsIsNotPlanned(t *testing.T) {
+	u := newBranchUser(t, "terraform")
+	u.write("prod/trial.tf", moduletest.Call("trial", sourceAt("work"), ""))
+	u.lockAndCommit()
+	u.write("prod/copy.tf", moduletest.Call("copy", u.source, ""))
+	u.expect("silent", "prod", "terraform init")
+	u.expect("silent", "prod", "terraform plan")
+
+	u.remove("prod/copy.tf")
+	u.replace("prod/trial.tf", "work", "main")
+	u.expect("silent", "prod", "terraform init")
+	u.expect("not planned", "prod", "terraform plan")
+	u.lock(0)
+	u.expectCommits("prod:merged")
 }
 
 // prod has the shared commit of main, which is older than dev's tag. qa has a newer commit.
@@ -122,7 +138,7 @@ func TestSwitchFromATagToALockedBranchIsNotPlanned(t *testing.T) {
 
 	u.lock(0)
 	u.expect("silent", "dev", "terraform plan -detailed-exitcode")
-	u.expectCommits("dev:later new:old prod:old qa:later", "dev", "qa")
+	u.expectCommits("dev:later new:old prod:old qa:later")
 }
 
 // prod has the shared commit of main, which is older than the tag. qa has a newer commit.

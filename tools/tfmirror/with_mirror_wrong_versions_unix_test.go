@@ -51,11 +51,11 @@ func TestRenamedDirectoryIsNotPlannedWithAnotherVersion(t *testing.T) {
 	for dir, version := range map[string]string{"prod": "1.0.0", "next": "1.2.0", "excluded": "1.0.0"} {
 		c.plansWith(dir, version)
 	}
-	c.lock(0, "--moved=dev=test")
+	c.lock(0)
 	c.plansWith("test", "1.1.0")
 	c.commit()
 
-	c.git("mv", "prod", "live") // which has no pin
+	c.git("mv", "prod", "live")
 	c.plansWith("live", "1.0.0")
 }
 
