@@ -106,12 +106,16 @@ func (p *parser) record(body *hclsyntax.Body) *Record {
 		p.fail(rangeOf(body, "id"), "expected an id of eight hexadecimal digits")
 	}
 	var own hclsyntax.Blocks
+	isSeen := map[string]bool{}
 	for _, block := range body.Blocks {
+		heading := block.Type + " " + strings.Join(block.Labels, " ")
+		isFirst := !isSeen[heading]
+		isSeen[heading] = true
 		switch {
-		case block.Type == "unit" && len(block.Labels) == 0 && r.Unit == nil:
+		case block.Type == "unit" && len(block.Labels) == 0 && isFirst:
 			p.allowOnly(block.Body)
 			r.Unit = p.blocks(block.Body.Blocks)
-		case block.Type == "target" && r.Targets[p.label(block)] == nil:
+		case block.Type == "target" && isFirst:
 			if p.allowOnly(block.Body); r.Targets == nil {
 				r.Targets = map[string]Blocks{}
 			}
