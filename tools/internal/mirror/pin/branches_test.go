@@ -15,7 +15,7 @@ func TestCommitsOfABranch(t *testing.T) {
 		"a plain lock does not follow the branch": func(r *repository) {
 			r.lock("")
 			r.hasCommits("dev tried; qa old; prod old")
-			r.pins("dev")
+			r.mirrors(mainBranch + " old; " + mainBranch + " tried")
 			r.reports()
 		},
 		"an upgrade of dev gives only dev the tip": func(r *repository) {
@@ -28,20 +28,19 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.lock("--upgrade --root=//prod")
 			r.hasCommits("dev tried; qa old; prod old")
 		},
-		"an upgrade of all directories drops the pins": func(r *repository) {
+		"an upgrade of all directories leaves one package": func(r *repository) {
 			r.lock("--upgrade")
 			r.hasCommits("dev untried; qa untried; prod untried")
-			r.pins()
+			r.mirrors(mainBranch + " untried")
 		},
 		"a promotion gives prod the commit of dev, and not the tip": func(r *repository) {
 			r.lock("--upgrade --root=//prod --like=//dev")
 			r.hasCommits("dev tried; qa old; prod tried")
-			r.pins("dev", "prod")
 		},
-		"once all directories agree again, their commit is the shared one": func(r *repository) {
+		"once all directories agree again, the former commit is unused": func(r *repository) {
 			r.lock("--upgrade --root=//... --like=//dev")
 			r.hasCommits("dev tried; qa tried; prod tried")
-			r.pins()
+			r.mirrors(mainBranch + " tried; " + mainBranch + " old unused")
 		},
 		"a promotion from several directories takes their oldest commit": func(r *repository) {
 			r.lock(upgradeMain + " --root=//qa")
@@ -74,22 +73,23 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.root("other", "")
 			r.refuses(upgradeMain+" --root=//other", errCheckUpgrade)
 		},
-		"a new directory gets the shared commit": func(r *repository) {
+		"a new directory gets the oldest commit": func(r *repository) {
 			r.root("new", mainBranch)
 			r.lock("")
 			r.hasCommits("new old; dev tried")
 		},
-		"deleting the last callers of the shared commit does not move dev": func(r *repository) {
+		"deleting the last callers of the oldest commit does not move dev": func(r *repository) {
 			r.remove("qa")
 			r.remove("prod")
 			r.lock("")
 			r.hasCommits("dev tried")
-			r.pins()
+			r.mirrors(mainBranch + " tried; " + mainBranch + " old unused")
 		},
 		"the callers of a library have their own commits, and the library has one of them": func(r *repository) {
 			r.library("library", mainBranch)
-			r.root("dev", "../library")
 			r.root("prod", "../library")
+			r.lock("")
+			r.root("dev", "../library")
 			r.lock("")
 			r.hasCommits("dev tried; prod old; library old")
 			r.lock("--upgrade --root=//prod --like=//dev")
@@ -114,14 +114,14 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.hasCommits("dev tried; prod old")
 			r.notTaken("qa: " + mainBranch + " tip")
 		},
-		"a directory outside a sparse checkout keeps its pin": func(r *repository) {
+		"a directory outside a sparse checkout keeps its commit": func(r *repository) {
 			r.leaveOut("dev")
 			r.lock(upgradeMain + " --root=//qa")
 			r.leaveOut()
 			r.lock("")
 			r.hasCommits("dev tried; qa untried; prod old")
 		},
-		"a run that is killed while it replaces the shared commit moves no other directory": func(r *repository) {
+		"a run that is killed while it replaces the commit of the plain name moves no other directory": func(r *repository) {
 			r.remove("qa")
 			r.lock("")
 			r.killLock(upgradeMain + " --root=//prod")
@@ -186,7 +186,7 @@ func TestEditsOfARef(t *testing.T) {
 			r.lock("")
 			r.hasCommits("prod old; dev old")
 		},
-		"a new call of main beside a call of a tag gets the shared commit": func(r *repository) {
+		"a new call of main beside a call of a tag gets the oldest commit": func(r *repository) {
 			r.library("library", mainBranch)
 			r.root("prod", "../library; legacy="+release)
 			r.lockAndCommit("")

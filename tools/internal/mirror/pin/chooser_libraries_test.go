@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
 // member is a directory that requires widget.
@@ -53,6 +54,10 @@ func (c collection) input(t *testing.T) Input {
 				locked = append(locked, m.pin)
 			}
 		}
+	}
+	if !c.handWritten {
+		f.Book = tfversions.Book{"others": {Blocks: tfversions.Blocks{{Kind: Provider, Source: widget, Version: locked[0]}}}}
+		in.Targets = append(in.Targets, NewDirectory("others", &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
 	}
 	for _, version := range locked {
 		f.Facts.Set(fact.VerifiedKeyOf(widget, version), struct{}{})

@@ -10,9 +10,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -30,7 +29,7 @@ type app struct {
 	hasFailed  bool     // the registry
 }
 
-func versionsIn(text string) (versions []string) {
+func minorVersions(text string) (versions []string) {
 	for _, minor := range strings.Fields(text) {
 		versions = append(versions, "1."+minor+".0")
 	}
@@ -39,15 +38,17 @@ func versionsIn(text string) (versions []string) {
 
 func (a app) state(pins string) *State {
 	f := Files{Tool: provider.Terraform, Facts: fact.Facts{}, Lists: map[string]Lists{}, Locks: map[string]map[string]string{}}
-	for i, version := range versionsIn(pins) {
+	f.Book = tfversions.Book{}
+	for i, version := range minorVersions(pins) {
 		if version != "1.-.0" {
 			f.Lists[[]string{"//app:dev", "//app:prod"}[i]] = Lists{IsRoot: true, Present: true, Providers: []string{"acme/widget:" + version}}
 		}
 	}
-	for _, version := range versionsIn(a.lockFile) {
+	for _, version := range minorVersions(a.lockFile) {
 		f.Locks["app"] = map[string]string{widget: version}
 	}
-	for _, version := range versionsIn(a.workspace) {
+	for _, version := range minorVersions(a.workspace) {
+		f.Book["other"+version] = &tfversions.Record{Blocks: tfversions.Blocks{{Kind: Provider, Source: widget, Version: version}}}
 		f.Facts.Set(fact.VerifiedKeyOf(widget, version), struct{}{})
 	}
 	return NewState(f, nil)
@@ -66,6 +67,9 @@ func (a app) input(t *testing.T) Input {
 		NewRoot(dir, Rule{Label: label, Listed: true})
 	}
 	in.Targets = dir.withRoots()
+	for _, version := range minorVersions(a.workspace) {
+		in.Targets = append(in.Targets, NewDirectory("other"+version, &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
+	}
 	if a.merge != nil {
 		in.Merge = &Merge{Base: a.state(a.merge[0]), Ours: a.state(a.merge[1]), Theirs: a.state(a.merge[2])}
 	}
@@ -113,7 +117,7 @@ func TestChooseAll(t *testing.T) {
 		"2: a new root inherits":      {app{pins: "- 1", lockFile: "2", lock: untracked, workspace: "3"}, "1.1.0 1.1.0"},
 		"3: an untracked file":        {app{lockFile: "1", lock: untracked, workspace: "3"}, "1.1.0 1.1.0"},
 		"4: the newest locked":        {app{workspace: "1 3"}, "1.3.0 1.3.0"},
-		"4: for an excluded pin":      {app{pins: "2 0", workspace: "0 2 3", constraint: ">= 1.1"}, "1.2.0 1.3.0:constraint"},
+		"4: first that of its twin":   {app{pins: "2 0", workspace: "0 2 3", constraint: ">= 1.1"}, "1.2.0 1.2.0:constraint"},
 		"5: the newest published":     {app{}, "1.9.0 1.9.0"},
 		"5: nothing locked will do":   {app{pins: "0 0", workspace: "0", constraint: ">= 1.1"}, "1.9.0:constraint 1.9.0:constraint"},
 
@@ -140,18 +144,18 @@ func TestChooseAll(t *testing.T) {
 	}
 }
 
-func TestEachCallHasItsPin(t *testing.T) {
+func TestEachCallHasItsBlock(t *testing.T) {
 	t.Parallel()
 	root := &Target{Rule: Rule{Label: "//app:prod", Listed: true}, Dir: "app", IsRoot: true, Config: &config.Directory{}}
 	f := Files{Tool: provider.Terraform, Lists: map[string]Lists{
 		root.Label: {IsRoot: true, Present: true, Modules: []string{"acme/net/aws/1.1.0", "acme/net/aws/1.2.0"}},
 	}}
-	for i, version := range versionsIn("2 1") {
+	f.Book = tfversions.Book{"app": {Targets: map[string]tfversions.Blocks{}}}
+	for i, version := range minorVersions("2 1") {
 		site := fmt.Sprint("module.net", i)
 		root.Config.Calls = append(root.Config.Calls, config.RemoteCall{Source: "acme/net/aws", Site: site, Found: &config.Remote{}})
-		f.MirrorJSON.Items = append(f.MirrorJSON.Items, mirrorjson.Item{
-			Module: "acme/net/aws", Version: version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: root.Label, Detail: site}},
-		})
+		block := tfversions.Block{Kind: Module, Source: netSource, Version: version, Calls: []string{site}}
+		f.Book["app"].Targets[":prod"] = append(f.Book["app"].Targets[":prod"], block)
 	}
 	versions := newChooser(Input{Targets: []*Target{root}, Now: NewState(f, nil)}, nil, Answers{}).chooseAll()
 	if got := fmt.Sprint(describe(versions[root])); got != "[1.2.0 1.1.0]" {

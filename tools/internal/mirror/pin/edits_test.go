@@ -72,12 +72,12 @@ func TestUnreadDirectories(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			stories{
-				"dev keeps its pins": func(r *repository) {
+				"dev keeps its newer versions": func(r *repository) {
 					upgradeWithout(r, "dev")
 					r.has("dev", both("1.1.0"))
 					r.has("prod", both("1.2.0"))
 				},
-				"prod keeps the versions of its entries": func(r *repository) {
+				"prod keeps its older versions": func(r *repository) {
 					upgradeWithout(r, "prod")
 					r.has("dev", both("1.2.0"))
 					r.has("prod", both("1.0.0"))

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
@@ -57,16 +59,20 @@ func (r *repository) hasLockFile(name, want string) {
 	r.expectSame("the lock file of "+name+" has", elements(r.directories[name].lockFile), elements(want))
 }
 
-// pins compares the directories, unit files and labels that have a pin in mirror_json.
-func (r *repository) pins(want ...string) {
+// mirrors compares the versions and commits that have a line in mirror_json. One that nothing needs is written as
+// "acme/widget 1.0.0 unused".
+func (r *repository) mirrors(want string) {
 	r.Helper()
 	var got []string
-	for _, item := range r.mirror.Select(mirrorjson.Item.IsPin) {
-		for _, reason := range item.WantedBy {
-			got = append(got, reason.Place)
+	for _, p := range r.mirror.Packages {
+		source, commit := module.CutCommit(p.Provider + p.Module)
+		text := shortSource(source) + " " + r.shortVersion(cmp.Or(p.Version, commit, r.facts.Decision(fact.ModulePackageKey(source))))
+		if r.last.mirror.WantedBy[p] == nil {
+			text += " unused"
 		}
+		got = append(got, text)
 	}
-	r.expectSame("there are pins of", got, want)
+	r.expectSame("the mirror has", got, elements(want))
 }
 
 // selects compares the version of a hand-written entry.
@@ -124,21 +130,8 @@ func (r *repository) disputes(want ...string) {
 func (r *repository) checkReports(want ...string) {
 	r.Helper()
 	next := r.last.next
-	base := next.plan.Report.Revision(r.head.state(nil), layoutSince(r.head, next.plan))
+	base := next.plan.Report.Revision(r.head.state(nil, r.book))
 	r.expectSame("the check reports", r.describe(next.compare(base)), want)
-}
-
-// checkFindsLost compares the flags that a check with some base offers for the upgrades that edited constraints have lost.
-func (r *repository) checkFindsLost(base *commit, want ...string) {
-	r.Helper()
-	plan := r.last.next.plan
-	var got []string
-	for _, message := range plan.Report.UpgradesLostByEdits(plan.Report.Revision(base.state(nil), layoutSince(base, plan))) {
-		_, command, _ := strings.Cut(message, " -- ")
-		flags, _, _ := strings.Cut(command, "\n")
-		got = append(got, flags)
-	}
-	r.expectSame("the check offers", got, want)
 }
 
 func (res *result) compare(from pin.Baseline) []resolution.Change {
@@ -170,12 +163,12 @@ func (r *repository) expectSame(what string, got, want []string) {
 	r.Helper()
 	got, want = slices.Compact(slices.Sorted(slices.Values(got))), slices.Sorted(slices.Values(want))
 	if !slices.Equal(got, want) {
-		r.Errorf("%s %q, want %q\nproviders.json: %s", what, got, want, r.mirror.Format())
+		r.Errorf("%s %q, want %q\nproviders.json: %s%s", what, got, want, r.mirror.Format(), r.records())
 	}
 }
 
-// checkInvariant reads the files that a run has written. State and Index must give each target the versions that the run has chosen,
-// and a second run must change nothing.
+// checkInvariant reads the files that a run has written. The records must give each target the versions that the run has chosen, a check
+// must pass, and a second run must change nothing.
 func (r *repository) checkInvariant(first *result) {
 	r.Helper()
 	second, err := r.run(options{})
@@ -183,7 +176,9 @@ func (r *repository) checkInvariant(first *result) {
 		r.Fatalf("a second run stops: %v", err)
 	}
 	first.next = second
-	index := newIndex(first.written)
+	if outdated := second.plan.OutdatedRecords(second.mirror.Book); len(outdated) > 0 && !r.isHandWritten {
+		r.Errorf("the check fails for %q%s", outdated, r.records())
+	}
 	for i, t := range first.plan.Targets {
 		chosen, again := first.plan.Versions[t], second.plan.Versions[second.plan.Targets[i]]
 		r.expectSame("in a second run, "+t.Name()+" has", packagesOf(second.plan.Targets[i], again), packagesOf(t, chosen))
@@ -192,17 +187,17 @@ func (r *repository) checkInvariant(first *result) {
 				continue
 			}
 			if old := again.Find(use.Source, use.Call.Site).Old; old != use.Version {
-				r.Errorf("State gives %s %s %q, want %q\nproviders.json: %s", t.Name(), use.Source, old, use.Version, r.mirror.Format())
+				r.Errorf("State gives %s %s %q, want %q%s", t.Name(), use.Source, old, use.Version, r.records())
 			}
-			if version, isAsked := r.askIndex(index, second.plan.Targets[i], use); isAsked && version != use.Version {
-				r.Errorf("Index gives %s %s %q, want %q\nproviders.json: %s", t.Name(), use.Source, version, use.Version, r.mirror.Format())
+			if found := r.lookUp(t, use); len(found) != 1 || found[0].Version != use.Version || !found[0].IsCurrent() {
+				r.Errorf("a run in %s finds %v, want %s %s%s", t.Name(), found, use.Source, use.Version, r.records())
 			}
 		}
 	}
 
 	was, is := first.written, second.written
-	if !sameMirror(was.mirror, is.mirror) {
-		r.Errorf("a second run changes:\n%s", mirrorjson.Diff("providers.json", was.mirror.Format(), is.mirror.Format()))
+	if !sameMirror(was.mirror, is.mirror) || !tfversions.File(was.book).Equal(tfversions.File(is.book)) {
+		r.Errorf("a second run changes:\n%s%s\nto:\n%s%s", was.mirror.Format(), was.records(), is.mirror.Format(), is.records())
 	}
 	if !sameFacts(was.facts, is.facts) || !maps.Equal(was.directories, is.directories) || !maps.EqualFunc(was.lists, is.lists, sameLists) {
 		r.Errorf("a second run changes the facts, a lock file or a list:\nbefore: %s %v %v\nafter:  %s %v %v",
@@ -210,7 +205,7 @@ func (r *repository) checkInvariant(first *result) {
 	}
 }
 
-// packagesOf returns the versions of a target's uses, and the packages of its calls, whose names have any pinned commit.
+// packagesOf returns the versions of a target's uses, and the packages of its calls, whose names have any further commit.
 func packagesOf(t *pin.Target, uses pin.Uses) (all []string) {
 	for _, use := range uses {
 		all = append(all, use.Source+" "+use.Call.Site+" "+use.Version)
@@ -221,38 +216,14 @@ func packagesOf(t *pin.Target, uses pin.Uses) (all []string) {
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
-// newIndex reads the lock as with_mirror does, without a State.
-func newIndex(t tree) *pin.Index {
-	var records []pin.Record
-	for _, item := range t.mirror.Items {
-		required := pin.ParseProvider(item.Entry, tool)
-		if item.Module != "" {
-			required = pin.ParseModule(item.Module, item.Version, tool)
-		}
-		if required.Source != "" {
-			records = append(records, pin.Record{Requirement: required, Version: required.Constraint, WantedBy: item.WantedBy})
-		}
+// lookUp returns the blocks that a run finds for a use, as with_mirror and the targets do without a State.
+func (r *repository) lookUp(t *pin.Target, use pin.Use) tfversions.Blocks {
+	record := r.book[t.LockDir()]
+	blocks := record.All()
+	if t.IsUnit() {
+		blocks = record.OfUnit(use.Source, use.Allows)
+	} else if t.IsRoot {
+		blocks = record.OfTarget(tfversions.TargetName(t.Dir, t.Label), use.Source)
 	}
-	return pin.NewIndex(".", records, pin.EntriesOf(t.manifest(), t.facts))
-}
-
-// askIndex returns the version that a run under with_mirror gets. A run does not ask if a list or a tracked lock file has the version.
-//
-// mirror_json need not name a directory for a provider of its local modules, nor for a nested call. Then the entry for the constraint
-// decides.
-func (r *repository) askIndex(index *pin.Index, t *pin.Target, use pin.Use) (version string, isAsked bool) {
-	asker := pin.Asker{Dir: t.LockDir(), WithUnit: t.Unit != nil}
-	switch {
-	case t.Listed, t.Config.Locked[use.Source] != "" && !t.Lock.IsUntracked:
-		return "", false
-	case use.Kind == pin.Provider && !index.NamesProvider(asker, use.Source):
-		return use.Selected(r.facts), true
-	case use.Kind == pin.Provider:
-		return index.Provider(asker, use.Requirement), true
-	}
-	version = index.Module(asker, "", config.Call{Site: use.Call.Site, Address: use.Call.Address}, use.Requirement)
-	if version == "" && use.Call.IsNested {
-		return use.Selected(r.facts), true
-	}
-	return version, true
+	return blocks.Find(use.Source, use.Call.Site, use.Allows)
 }

@@ -3,15 +3,13 @@ package pin_test
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -39,7 +37,7 @@ func (r *repository) commit() {
 
 // merge commits the working tree, commits the steps of each side on a branch of its own, and starts to merge theirs into ours.
 //
-// A file that both sides have changed has a conflict. For MODULE.bazel.lock, our side is kept. providers.json has the items of both
+// A file that both sides have changed has a conflict. For MODULE.bazel.lock, our side is kept. providers.json has the lines of both
 // sides, which is how package syncer reads the conflict. The merge stays in progress until the next commit.
 func (r *repository) merge(ours, theirs func()) {
 	r.Helper()
@@ -56,6 +54,7 @@ func (r *repository) merge(ours, theirs func()) {
 
 	r.directories = mergeMaps(m.base.directories, m.ours.directories, m.theirs.directories, func(a, b directory) bool { return a == b })
 	r.lists = mergeMaps(m.base.lists, m.ours.lists, m.theirs.lists, sameLists)
+	r.mergeBooks(m)
 	if len(m.theirs.excluded) > len(m.base.excluded) {
 		r.excluded = m.theirs.excluded
 	}
@@ -78,27 +77,18 @@ func (r *repository) rebase(ours, theirs func()) {
 	r.merge(ours, theirs)
 	m := r.merging
 	r.facts = mergeMaps(m.base.facts, m.ours.facts, m.theirs.facts, fact.Same)
-	lines := mergeMaps(linesOf(m.base.mirror), linesOf(m.ours.mirror), linesOf(m.theirs.mirror), func(a, b mirrorjson.Item) bool {
-		return reflect.DeepEqual(a, b)
+	lines := mergeMaps(linesOf(m.base.mirror), linesOf(m.ours.mirror), linesOf(m.theirs.mirror), func(a, b mirrorjson.Package) bool {
+		return a == b
 	})
-	r.mirror.Items = nil
-	for _, key := range slices.Sorted(maps.Keys(lines)) {
-		r.mirror.Items = append(r.mirror.Items, lines[key])
-	}
-	r.mirror.Items = mirrorjson.Join(r.mirror.Items)
+	r.mirror.Packages = mirrorjson.Distinct(slices.Collect(maps.Values(lines)))
 	r.head, r.merging = m.theirs, nil
 	r.commit()
 }
 
-// linesOf returns an item for each element of each wanted_by, by its text.
-func linesOf(f mirrorjson.File) map[string]mirrorjson.Item {
-	lines := map[string]mirrorjson.Item{}
-	for _, item := range f.Items {
-		for _, reason := range item.WantedBy {
-			line := item
-			line.WantedBy = []wantedby.Reason{reason}
-			lines[fmt.Sprint(line)] = line
-		}
+func linesOf(f mirrorjson.File) map[string]mirrorjson.Package {
+	lines := map[string]mirrorjson.Package{}
+	for _, p := range f.Packages {
+		lines[p.String()] = p
 	}
 	return lines
 }
@@ -133,6 +123,12 @@ func (r *repository) restore(name string) {
 	for c := r.head; c != nil; c = c.parent {
 		if d, exists := c.directories[name]; exists && d != r.directories[name] {
 			r.directories[name] = d
+			r.takeOwnFile(name, c.tree, name)
+			for label, lists := range c.lists {
+				if pin.DirectoryOf(label) == name {
+					r.lists[label] = lists
+				}
+			}
 			return
 		}
 	}
@@ -144,9 +140,6 @@ func (r *repository) snapshot() func() {
 	files := r.clone()
 	return func() { r.tree = files.clone() }
 }
-
-// forgetHistory leaves only HEAD, as a shallow clone does.
-func (r *repository) forgetHistory() { r.head = &commit{tree: r.head.tree} }
 
 // lacks reports whether a tree has no directory for a directory, a label or the file of a unit. Git has only the stack file of a
 // generated unit.
@@ -164,7 +157,7 @@ func (t tree) lacks(holder string) bool {
 func (t tree) files(moves pin.Moves) pin.Files {
 	f := pin.Files{
 		Tool: tool, Facts: t.facts, MirrorJSON: t.mirror, MirrorDir: ".", Lists: t.lists, Moves: moves,
-		Locks: map[string]map[string]string{},
+		Locks: map[string]map[string]string{}, Book: moves.Apply(t.book),
 	}
 	for name, d := range t.directories {
 		if d.lockFile != "" {
@@ -177,17 +170,23 @@ func (t tree) files(moves pin.Moves) pin.Files {
 	return f
 }
 
-// state reads a commit as package history does. A move does not count if the commit has it already.
-func (c *commit) state(moves pin.Moves) *pin.State {
-	moves = maps.Clone(moves)
+// state reads a commit as package history does. A move does not count if the commit has it already. present has the records of the
+// working tree. Without them, the state has none either.
+func (c *commit) state(named pin.Moves, present tfversions.Book) *pin.State {
+	moves := pin.Moves{}
+	maps.Copy(moves, named)
 	maps.DeleteFunc(moves, func(old, _ string) bool { return c.lacks(old) })
+	moves.AddRenames(c.book, present)
 	f := c.files(moves)
+	if present == nil {
+		f.Book = nil
+	}
 	f.Lacks = func(dir string) bool { return c.lacks(moves.Former(dir)) }
 	return pin.NewState(f, nil)
 }
 
 // currentMerge returns the merge that is in progress or at HEAD, or nil.
-func (r *repository) currentMerge(moves pin.Moves) *pin.Merge {
+func (r *repository) currentMerge(moves pin.Moves, present tfversions.Book) *pin.Merge {
 	commits := r.merging
 	if r.head != nil {
 		commits = cmp.Or(r.merging, r.head.merged)
@@ -195,46 +194,17 @@ func (r *repository) currentMerge(moves pin.Moves) *pin.Merge {
 	if commits == nil {
 		return nil
 	}
-	m := &pin.Merge{Base: commits.base.state(moves), Ours: commits.ours.state(moves), Theirs: commits.theirs.state(moves)}
+	if r.merging == nil { // Git has merged the records
+		present = nil
+	}
+	read := func(c *commit) *pin.State { return c.state(moves, present) }
+	m := &pin.Merge{Base: read(commits.base), Ours: read(commits.ours), Theirs: read(commits.theirs)}
 	if r.merging == nil {
-		m.Committed = pin.NewState(r.head.state(moves).Files, pin.EntriesOf(r.head.manifest(), r.head.facts))
+		m.Committed = pin.NewState(read(r.head).Files, pin.EntriesOf(r.head.manifest(), r.head.facts))
 		m.Edited = map[string]bool{}
 		for name, d := range r.directories {
 			m.Edited[name] = d.requires != r.head.directories[name].requires
 		}
 	}
 	return m
-}
-
-// past yields HEAD, and the commit before each edit of mirror_json.
-func (r *repository) past() pin.Past {
-	var commits []*pin.PastCommit
-	add := func(c, edit *commit) {
-		state := c.state(nil)
-		commits = append(commits, pin.NewPastCommit(state.Files, edit.lacks, func() *pin.State { return state }))
-	}
-	if r.head != nil {
-		add(r.head, r.head)
-	}
-	for c := r.head; c != nil && c.parent != nil; c = c.parent {
-		if !sameMirror(c.mirror, c.parent.mirror) {
-			add(c.parent, c)
-		}
-	}
-	return func(yield func(*pin.PastCommit) bool) {
-		for _, c := range commits {
-			if !yield(c) {
-				return
-			}
-		}
-	}
-}
-
-// layoutSince returns which directories of a plan are new since a commit. No file counts as moved.
-func layoutSince(c *commit, plan *pin.Plan) pin.Layout {
-	layout := pin.Layout{IsNew: map[string]bool{}}
-	for _, t := range plan.Targets {
-		layout.IsNew[t.LockDir()] = c.lacks(t.LockDir())
-	}
-	return layout
 }

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/inventory"
 )
@@ -63,6 +64,7 @@ func (r *repository) gather(o options) pin.Input {
 	moves := movesOf(o.moved, targets)
 	files := r.files(moves)
 	files.Locks = r.files(nil).Locks // the working tree has the present names
+	files.Book, files.IsHandWritten = moves.Apply(r.readBook()), r.isHandWritten
 	files.HeadFacts = func() fact.Facts {
 		if r.head == nil {
 			return nil
@@ -70,18 +72,16 @@ func (r *repository) gather(o options) pin.Input {
 		return r.head.facts
 	}
 	manifest := r.manifest()
+	files.Facts = files.PlainCommits(manifest).Over(r.facts)
 	in := pin.Input{
-		Dir: r.top, Targets: targets, Now: pin.NewState(files, pin.EntriesOf(manifest, r.facts)), Merge: r.currentMerge(moves),
+		Dir: r.top, Targets: targets, Now: pin.NewState(files, pin.EntriesOf(manifest, files.Facts)),
 		Upgrade: o.upgrade, Manifest: manifest, HasFacts: true, HandWritten: r.isHandWritten, Absent: r.absent, Deleted: o.deleted,
-		Units: map[string]bool{},
+		Merge: r.currentMerge(moves, files.Book), Gone: r.gone(files.Book), Units: map[string]bool{},
 	}
 	for _, t := range targets {
 		if t.IsUnit() {
 			in.Units[t.LockDir()] = true
 		}
-	}
-	if len(r.facts) > 0 && !r.isHandWritten {
-		in.Past = r.past()
 	}
 	return in
 }
@@ -99,7 +99,7 @@ func (t tree) manifest() *fact.Request {
 			m.Tools = append(m.Tools, fact.Tool{Name: r.Source, Version: r.Constraint})
 		}
 	}
-	t.mirror.AddTo(m)
+	t.mirror.AddTo(m, nil)
 	return m
 }
 
@@ -118,7 +118,8 @@ func movesOf(named []inventory.Move, targets []*pin.Target) pin.Moves {
 
 // readTargets returns the directories, each with its roots, and then the units.
 func (r *repository) readTargets() (targets []*pin.Target) {
-	reading := config.Options{Tool: tool, Base: r.top, Remote: pin.Recorded(r.files(nil), r.top), Install: config.InstallNothing}
+	recordOf := func(dir string, _ config.RemoteCall) *tfversions.Record { return r.book[dir] }
+	reading := config.Options{Tool: tool, Base: r.top, Remote: pin.Recorded(r.files(nil), r.top, recordOf), Install: config.InstallNothing}
 	var units []*pin.Target
 	for _, name := range r.checkedOut() {
 		d := r.directories[name]
@@ -205,7 +206,6 @@ func (r *repository) readUnit(name string, d directory, reading config.Options) 
 	if d.stack != "" {
 		known.Stack = path.Join(d.stack, "terragrunt.stack.hcl")
 	}
-	known.RanUnlocked = func() bool { return r.ranUnlocked != "" && (r.ranUnlocked == name || r.ranUnlocked == d.stack) }
 	if d.generates != "" {
 		generated := config.GeneratedFile{Name: "main.tf"} // so it replaces the file of the source, and the unit's own
 		if !generated.Parse(configuration(d.generates), unit.File, 1, tool) {

@@ -5,11 +5,9 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -63,13 +61,13 @@ func (r *repository) lockWith(o options) {
 	r.checkInvariant(result)
 }
 
-// killLock is lock for a run that is killed after it has written mirror_json, and before it has written the lockfile. The next run
+// killLock is lock for a run that is killed after it has written the records and mirror_json, and before it has written the lockfile. The next run
 // lays the new record over the former facts.
 func (r *repository) killLock(flags string) {
 	r.Helper()
 	result, err := r.run(r.parseFlags(flags))
 	r.must(err)
-	r.mirror = result.written.mirror
+	r.book, r.mirror = result.written.book, result.written.mirror
 	r.facts = pin.RecordOf(result.written.facts, result.plan.Now.Tool).Over(r.facts)
 }
 
@@ -133,7 +131,7 @@ func (r *repository) run(o options) (*result, error) {
 		failed := r.verify(res, catalog, o)
 		missing := missingPackages(failed)
 		hasNewObstacle := catalog.GiveUpRecalled(res.plan, failed) ||
-			len(missing) > 0 && catalog.HoldBack(res.plan, missing, nil) || catalog.AvoidSelections(failed)
+			len(missing) > 0 && catalog.HoldBack(res.plan, missing, nil)
 		if !hasNewObstacle {
 			failures = append(failures, failed...)
 			hasNewObstacle = catalog.HoldBack(res.plan, res.written.facts, failed)
@@ -150,6 +148,7 @@ func (r *repository) run(o options) (*result, error) {
 		return nil, errors.Join(errCheckPromotion, err)
 	}
 	res.failures, res.notTaken = append(failures, catalog.FailedQueries...), append(catalog.Holds(res.plan), left...)
+	res.written.book = r.writeBook(res)
 	r.addWarnings(res)
 	r.rewriteLockFiles(res)
 	r.rewriteLists(res)
@@ -172,13 +171,17 @@ func (r *repository) choose(in pin.Input, catalog *pin.Catalog, o options) (*res
 
 	isPartial := !plan.HandWritten && slices.ContainsFunc(plan.Targets, plan.Versions.IsIncomplete)
 	stateful := statefulDirectories(plan.Targets)
-	if unrequired := plan.Retention.Unrequired(stateful); o.prune && !isPartial && len(plan.Absent) == 0 {
+	keeping := pin.MirrorOptions{Prune: o.prune && !isPartial && len(plan.Absent) == 0}
+	if unrequired := plan.Retention.Unrequired(stateful); keeping.Prune {
 		res.stale = append(res.stale, plan.Retention.PrunedLocks(unrequired)...)
 	} else {
 		res.kept = plan.Retention.StateProviders(stateful, plan.Retention.Adopted(unrequired))
 	}
-	res.mirror = plan.Mirror(pin.MirrorOptions{Partial: isPartial, Retained: res.retainedItems(), Stateful: stateful})
-	res.written.mirror, err = mirrorjson.Parse(res.mirror.File.Format())
+	if keeping.Kept = res.kept; keeping.Prune {
+		keeping.Unused = pin.DropAll
+	}
+	res.mirror = plan.Mirror(keeping)
+	res.written.mirror, err = mirrorjson.Parse(mirrorjson.File{Packages: res.mirror.Packages}.Format())
 	return res, err
 }
 
@@ -206,25 +209,6 @@ func missingPackages(failures []pin.Failure) fact.Facts {
 		}
 	}
 	return missing
-}
-
-// retainedItems returns the entries for states, and for the lock files of units.
-func (res *result) retainedItems() []mirrorjson.Item {
-	ofUnits := map[string][]string{}
-	for _, t := range res.plan.Targets {
-		if t.IsUnit() {
-			for _, entry := range res.plan.LockFiles.UnitEntries(t) {
-				ofUnits[entry] = append(ofUnits[entry], t.LockDir())
-			}
-		}
-	}
-	items := mirrorjson.Retained(ofUnits)
-	for _, k := range res.kept {
-		items = append(items, mirrorjson.Item{Entry: k.Entry(tool), WantedBy: []wantedby.Reason{wantedby.KeptFor(k.Dir)}})
-	}
-	items = mirrorjson.Join(items)
-	slices.SortStableFunc(items, func(a, b mirrorjson.Item) int { return strings.Compare(a.Entry, b.Entry) })
-	return items
 }
 
 // checkRequest applies the checks that precede verifying.
@@ -305,7 +289,7 @@ func (r *repository) addWarnings(res *result) {
 	p, w := res.plan, res.warnings
 	w["CheckUpgrade"], _ = p.Checks.CheckUpgrade() // after a hold, the error is no news
 	w["UnselectedCallers"], w["Contradictions"] = p.Checks.UnselectedCallers(), p.Checks.Contradictions()
-	w["DivergedSources"], w["UnclearRenames"] = p.DivergedSources(), p.UnclearRenames()
+	w["DivergedSources"] = p.DivergedSources()
 	w["NotRecalled"], w["StillWithdrawn"] = p.NotRecalled(), p.StillWithdrawn()
 	stillLocked, unused := p.Checks.ReviewExcluded(res.mirror, res.kept, res.written.manifest(), res.written.facts)
 	w["ReviewExcluded"] = append(stillLocked, unused...)

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -22,6 +23,7 @@ import (
 //	harness_test.go            edit directories
 //	harness_upstream_test.go   publish releases, and push commits of remote modules
 //	harness_history_test.go    commit and merge
+//	harness_records_test.go    keep the locked.tfversions files
 //	harness_lock_test.go       run //:providers_lock, with the input from harness_input_test.go. It lists what the harness omits
 //	harness_expect_test.go     compare the result
 //
@@ -63,7 +65,6 @@ type repository struct {
 	merging *sides // nil unless a merge is in progress
 
 	isHandWritten bool            // there is no mirror_json
-	ranUnlocked   string          // the directory of a unit or stack that the last lock could not lock
 	absent        map[string]bool // the directories that a sparse checkout leaves out
 
 	last    *result           // of the last run that has passed
@@ -72,7 +73,7 @@ type repository struct {
 }
 
 func newRepository(t *testing.T) *repository {
-	empty := tree{directories: map[string]directory{}, facts: fact.Facts{}, lists: map[string]pin.Lists{}}
+	empty := tree{directories: map[string]directory{}, facts: fact.Facts{}, book: tfversions.Book{}, lists: map[string]pin.Lists{}}
 	return &repository{T: t, tree: empty, upstream: newUpstream(), top: t.TempDir(), written: map[string]string{}}
 }
 
@@ -98,13 +99,14 @@ type tree struct {
 	excluded    []string // exclude_versions of tf.download
 
 	facts  fact.Facts           // in MODULE.bazel.lock
+	book   tfversions.Book      // in the locked.tfversions files
 	mirror mirrorjson.File      // providers.json
 	lists  map[string]pin.Lists // in BUILD files, by label
 }
 
 func (t tree) clone() tree {
 	t.directories, t.facts, t.lists = maps.Clone(t.directories), maps.Clone(t.facts), maps.Clone(t.lists)
-	t.entries, t.excluded = slices.Clone(t.entries), slices.Clone(t.excluded)
+	t.book, t.entries, t.excluded = maps.Clone(t.book), slices.Clone(t.entries), slices.Clone(t.excluded)
 	return t
 }
 
@@ -199,13 +201,20 @@ func (r *repository) remove(name string) {
 		r.Fatalf("there is no directory %s", name)
 	}
 	delete(r.directories, name)
+	r.takeOwnFile(name, tree{}, name)
 	maps.DeleteFunc(r.lists, func(label string, _ pin.Lists) bool { return pin.DirectoryOf(label) == name })
 }
 
-// rename moves a directory that has no rules.
+// copy is `cp -r` for a directory that has no rules.
+func (r *repository) copy(from, to string) {
+	r.directories[to] = r.directories[from]
+	r.takeOwnFile(to, r.tree, from)
+}
+
+// rename is `git mv` for such a directory.
 func (r *repository) rename(from, to string) {
 	r.Helper()
-	r.directories[to] = r.directories[from]
+	r.copy(from, to)
 	r.remove(from)
 }
 

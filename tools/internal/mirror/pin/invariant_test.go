@@ -117,9 +117,11 @@ func (h *randomHistory) step() {
 		h.Logf("the library requires %s", requires)
 		h.library("library", requires)
 	case 4:
-		name := h.newName()
-		h.rename(dir, name)
-		flags = "--moved=" + dir + "=" + name
+		name, change := h.newName(), h.oneOf("rename", "copy")
+		h.Logf("%s %s to %s", change, dir, name)
+		if h.copy(dir, name); change == "rename" {
+			h.remove(dir)
+		}
 	case 5:
 		if len(h.directories) > 3 {
 			h.Logf("remove %s", dir)

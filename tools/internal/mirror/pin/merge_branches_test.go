@@ -2,27 +2,26 @@ package pin_test
 
 import "testing"
 
-// One side adds or renames a directory that follows a branch. The lock of each row is followed by one without --moved.
+// One side adds or renames a directory that follows a branch.
 func TestMergeOfAddedCallersOfABranch(t *testing.T) {
 	moveTo := func(commit, flags string) string { return "--upgrade=" + mainBranch + ":" + commit + " " + flags }
 	renameProd := func(r *repository) func() {
 		return func() {
 			r.rename("prod", "live")
-			r.lock("--moved=prod=live")
+			r.lock("")
 		}
 	}
 	stories{
-		"our rename does not undo their rollback, which has dropped a pin": func(r *repository) {
+		"our rename does not undo their rollback": func(r *repository) {
 			r.lock(moveTo("a", "--root=//prod"))
 			r.merge(renameProd(r), r.locks(moveTo("old", "--root=//prod")))
-			r.lock("--moved=prod=live")
 			r.lock("")
 			r.hasCommits("live old; dev old; qa old")
 		},
 		"their rename does not undo our rollback, even after the commit": func(r *repository) {
 			r.lock(moveTo("a", "--root=//prod"))
 			r.merge(r.locks(moveTo("old", "--root=//prod")), renameProd(r))
-			r.lockAndCommit("--moved=prod=live")
+			r.lockAndCommit("")
 			r.lock("")
 			r.hasCommits("live old; dev old; qa old")
 		},
@@ -36,13 +35,13 @@ func TestMergeOfAddedCallersOfABranch(t *testing.T) {
 			r.lock("")
 			r.hasCommits("live old; dev b; qa b")
 		},
-		"the rename revives no pin that their upgrade has dropped": func(r *repository) {
+		"the rename revives no commit that their upgrade has replaced": func(r *repository) {
 			r.lock(moveTo("a", "--root=//prod"))
 			r.merge(renameProd(r), r.locks(moveTo("b", "")))
 			r.lock("")
 			r.hasCommits("live b; dev b; qa b")
 		},
-		"a directory that we have added keeps its pin": func(r *repository) {
+		"a directory that we have added keeps its commit": func(r *repository) {
 			r.merge(func() {
 				r.root("new", mainBranch)
 				r.lock(moveTo("a", "--root=//new"))
@@ -57,7 +56,7 @@ func TestMergeOfAddedCallersOfABranch(t *testing.T) {
 }
 
 // behind and ahead have their own commits, which are older and newer than those of both sides.
-func TestMergeOfASharedCommit(t *testing.T) {
+func TestMergeOfACommitOfSeveralDirectories(t *testing.T) {
 	moveTo := func(commit, flags string) string { return "--upgrade=" + mainBranch + ":" + commit + " " + flags }
 	share := func(r *repository, commit string) func() {
 		return func() {
@@ -72,11 +71,10 @@ func TestMergeOfASharedCommit(t *testing.T) {
 		r.warnedBy()
 	}
 	stories{
-		"their newer commit wins, and becomes the shared one": func(r *repository) {
+		"their newer commit wins": func(r *repository) {
 			r.merge(share(r, "a"), share(r, "b"))
 			r.lock("")
 			has(r, "dev b; qa b; prod b")
-			r.pins("behind", "ahead")
 		},
 		"a merge that is committed without a lock is repaired": func(r *repository) {
 			r.merge(share(r, "a"), share(r, "b"))

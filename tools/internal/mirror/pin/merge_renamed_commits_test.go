@@ -2,8 +2,8 @@ package pin_test
 
 import "testing"
 
-// One side renames prod and gives it a commit, while the other upgrades all directories. The user resolves the conflict with the files of
-// the side that has the former name, so the working tree has no pin for the new one.
+// One side renames prod and gives it a commit, while the other upgrades all directories. The user resolves the conflict in providers.json
+// with the side that has the former name.
 func TestMergeOfARenamedDirectoryThatBothSidesHaveUpgraded(t *testing.T) {
 	merge := func(r *repository, renamed, shared string) {
 		r.merge(r.locks("--upgrade="+mainBranch+":"+shared), func() {
@@ -13,31 +13,30 @@ func TestMergeOfARenamedDirectoryThatBothSidesHaveUpgraded(t *testing.T) {
 		r.mirror = r.merging.ours.mirror
 	}
 	stories{
-		"the pin is newer": func(r *repository) {
+		"the renamed one is newer": func(r *repository) {
 			merge(r, "b", "a")
 			r.lock("")
 			r.hasCommits("live b; dev a; qa a")
 		},
-		"the pin is newer, and the merge is committed": func(r *repository) {
+		"the renamed one is newer, and the merge is committed": func(r *repository) {
 			merge(r, "b", "a")
 			r.commit()
 			r.lock("")
 			r.hasCommits("live b; dev a; qa a")
 		},
-		"the shared commit is newer": func(r *repository) {
+		"the commit of all is newer": func(r *repository) {
 			merge(r, "a", "b")
 			r.lock("")
 			r.hasCommits("live b; dev b; qa b")
 		},
-		"prod has been promoted past the pin": func(r *repository) {
+		"prod has been promoted past the renamed one": func(r *repository) {
 			r.lock("--upgrade=" + mainBranch)
 			r.lock("--upgrade=" + mainBranch + ":old --root=//prod")
 			r.merge(r.locks("--upgrade --root=//prod --like=//dev"), func() {
 				r.rename("prod", "live")
-				r.lock("--moved=prod=live")
+				r.lock("")
 				r.lock("--upgrade=" + mainBranch + ":a --root=//live")
 			})
-			r.lock("--moved=prod=live")
 			r.lock("")
 			r.hasCommits("live b; dev b; qa b")
 		},
@@ -55,17 +54,12 @@ func TestMergeOfARenamedDirectoryThatOneSideHasRolledBack(t *testing.T) {
 			r.rename("prod", "live")
 			r.lock("--upgrade=" + mainBranch + ":old --root=//live")
 		})
-		r.mirror = r.merging.ours.mirror // the user has resolved the conflict with the file that lacks the pin of live
+		r.mirror = r.merging.ours.mirror // the user has resolved the conflict with the file that lacks the line of live
 	}
 	stories{
-		"a plain lock restores the rollback": func(r *repository) {
+		"the rollback stays": func(r *repository) {
 			merge(r)
 			r.lock("")
-			r.hasCommits("live old; dev b; qa a")
-		},
-		"so does a lock with --moved": func(r *repository) {
-			merge(r)
-			r.lock("--moved=prod=live")
 			r.hasCommits("live old; dev b; qa a")
 		},
 	}.run(t, withBranch, func(r *repository) {

@@ -50,9 +50,9 @@ func TestMergeOfVersions(t *testing.T) {
 			r.merge(r.locks("--upgrade --root=//dev"), revert)
 			r.lock("")
 			r.hasWidgets("dev 1.3.0; prod 1.0.0")
-			r.reports("prod: downgraded acme/widget 1.1.0 1.0.0 (merge)")
+			r.checkReports("prod: downgraded acme/widget 1.1.0 1.0.0 (downgrade)")
 		},
-		"a revert that brings back an outdated pin of dev reports no upgrade of dev": func(r *repository) {
+		"a revert that brings back an outdated version of dev reports no upgrade of dev": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
 			revert := r.snapshot()
 			r.lock(promote)
@@ -81,10 +81,12 @@ func TestMergeOfVersions(t *testing.T) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.hasWidgets("dev 1.1.0; prod 1.0.0")
 		},
-		"a rollback that the next run would undo has to wait for the merge commit": func(r *repository) {
+		"a rollback during the merge stays": func(r *repository) {
 			r.merge(r.locks("--upgrade=acme/widget:1.1.0 --root=//dev"), r.locks("--upgrade=acme/widget:1.2.0 --root=//dev"))
 			r.lock("")
-			r.refuses("--upgrade=acme/widget:1.1.0 --root=//dev", errCheckUpgrade)
+			r.lockAndCommit("--upgrade=acme/widget:1.1.0 --root=//dev")
+			r.lock("")
+			r.hasWidgets("dev 1.1.0; prod 1.0.0")
 		},
 		"a version that we exclude does not come back with their upgrade": func(r *repository) {
 			r.merge(func() {
@@ -126,7 +128,7 @@ func TestMergeOfNewDirectories(t *testing.T) {
 		}
 	}
 	stories{
-		"a directory that they have added keeps its pin": func(r *repository) {
+		"a directory that they have added keeps its version": func(r *repository) {
 			r.merge(r.locks("--upgrade --root=//dev"), add(r, "qa", widget, "--upgrade=acme/widget:1.1.0 --root=//qa"))
 			r.lock("")
 			r.hasWidgets("dev 1.3.0; qa 1.1.0; prod 1.0.0")
@@ -167,30 +169,23 @@ func TestMergeOfRenames(t *testing.T) {
 	renameProd := func(r *repository) func() {
 		return func() {
 			r.rename("prod", "live")
-			r.lock("--moved=prod=live")
+			r.lock("")
 		}
 	}
 	stories{
-		"--moved gives the renamed directory their upgrade of its former name": func(r *repository) {
+		"the renamed directory gets their upgrade of its former name": func(r *repository) {
 			r.merge(renameProd(r), r.locks("--upgrade --root=//prod"))
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.hasWidgets("live 1.3.0; dev 1.0.0")
 			r.commit()
 			r.lock("")
 			r.hasWidgets("live 1.3.0; dev 1.0.0")
 		},
-		"without --moved, the run asks": func(r *repository) {
-			r.merge(renameProd(r), r.locks("--upgrade --root=//prod"))
-			r.refuses("", errCheckMoves)
-			r.lock("--deleted=prod")
-			r.lock("")
-			r.hasWidgets("live 1.0.0; dev 1.0.0")
-		},
-		"with our providers.json, the run warns that their upgrade may be lost": func(r *repository) {
+		"with our providers.json, their upgrade stays": func(r *repository) {
 			r.merge(renameProd(r), r.locks("--upgrade --root=//prod"))
 			r.mirror = r.merging.ours.mirror
 			r.lock("")
-			r.warnedBy("UnclearRenames")
+			r.hasWidgets("live 1.3.0; dev 1.0.0")
 		},
 		"their upgrade of another directory causes no warning": func(r *repository) {
 			r.merge(renameProd(r), r.locks("--upgrade --root=//dev"))
@@ -198,32 +193,32 @@ func TestMergeOfRenames(t *testing.T) {
 			r.warnedBy()
 			r.hasWidgets("live 1.0.0; dev 1.3.0")
 		},
-		"the renamed directory keeps its pin, and takes no upgrade of dev": func(r *repository) {
+		"the renamed directory keeps its version, and takes no upgrade of dev": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//prod")
 			r.merge(renameProd(r), r.locks("--upgrade --root=//dev"))
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.hasWidgets("live 1.1.0; dev 1.3.0")
 		},
-		"the rename revives no pin that their upgrade has dropped": func(r *repository) {
+		"the rename revives no version that their upgrade has replaced": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0")
 			r.lock("--upgrade=acme/widget:1.0.0 --root=//prod")
 			r.merge(renameProd(r), r.locks("--upgrade"))
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.hasWidgets("live 1.3.0; dev 1.3.0")
 		},
 		"the rename does not undo their rollback": func(r *repository) {
 			r.lock("--upgrade --root=//prod")
 			r.merge(renameProd(r), r.locks("--upgrade=acme/widget:1.1.0 --root=//prod"))
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.hasWidgets("live 1.1.0; dev 1.0.0")
 		},
 		"a rename with another constraint keeps their upgrade": func(r *repository) {
 			r.merge(func() {
 				r.rename("prod", "live")
 				r.root("live", "acme/widget >= 0.5")
-				r.lock("--moved=prod=live")
+				r.lock("")
 			}, r.locks("--upgrade"))
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.hasWidgets("live 1.3.0; dev 1.3.0")
 		},
 		"a directory that we have converted to a unit gets their upgrade": func(r *repository) {
@@ -255,8 +250,8 @@ func TestMergeOfModules(t *testing.T) {
 	}.run(t, withDevAhead)
 }
 
-// Both calls of net in qa call subnet with one constraint, so they share a pin. The side without qa still names the one in the library.
-func TestMergeOfNestedCallsWithOnePin(t *testing.T) {
+// Both calls of net in qa call subnet with one constraint, so they share a block.
+func TestMergeOfNestedCallsWithOneBlock(t *testing.T) {
 	const netTwice = "acme/net/aws >= 1.0; ../library"
 	sides := func(r *repository) (addQA, upgradeDev func()) {
 		return func() {
@@ -267,7 +262,7 @@ func TestMergeOfNestedCallsWithOnePin(t *testing.T) {
 	}
 	expectOneSubnet := func(r *repository) {
 		r.lock("")
-		r.has("qa", "acme/net/aws 1.1.0; acme/subnet/aws 1.3.0")
+		r.has("qa", "acme/net/aws 1.1.0; acme/subnet/aws 1.2.0")
 		r.has("prod", "acme/net/aws 1.0.0; acme/subnet/aws 1.0.0")
 	}
 	stories{
@@ -314,11 +309,10 @@ func TestMergeOfCommits(t *testing.T) {
 			r.lock("")
 			r.hasCommits("dev b; qa old; prod old")
 		},
-		"their later upgrade of all directories replaces our pin of dev": func(r *repository) {
+		"their later upgrade of all directories replaces our commit of dev": func(r *repository) {
 			r.merge(upgrade(r, "a", "--root=//dev"), upgrade(r, "b", ""))
 			r.lock("")
 			r.hasCommits("dev b; qa b; prod b")
-			r.pins()
 		},
 		"their later upgrade of dev stays ahead of our upgrade of all directories": func(r *repository) {
 			r.merge(upgrade(r, "a", ""), upgrade(r, "b", "--root=//dev"))
@@ -331,20 +325,18 @@ func TestMergeOfCommits(t *testing.T) {
 			r.lock("")
 			r.hasCommits("dev next; qa old; prod old")
 		},
-		"a rollback has to wait for the merge commit": func(r *repository) {
-			rollback := "--upgrade=" + mainBranch + ":old --root=//dev"
+		"a rollback during the merge stays": func(r *repository) {
 			r.merge(func() {}, upgrade(r, "bad", "--root=//dev"))
-			r.refuses(rollback, errCheckUpgrade)
-			r.lockAndCommit("")
-			r.lock(rollback)
+			r.lockAndCommit("--upgrade=" + mainBranch + ":old --root=//dev")
+			r.lock("")
 			r.hasCommits("dev old; qa old; prod old")
 		},
-		"--moved gives a renamed directory their commit": func(r *repository) {
+		"a renamed directory gets their commit": func(r *repository) {
 			r.merge(func() {
 				r.rename("dev", "test")
 				r.lock("")
 			}, upgrade(r, "tried", "--root=//dev"))
-			r.lock("--moved=dev=test")
+			r.lock("")
 			r.hasCommits("test tried; qa old; prod old")
 		},
 	}.run(t, withBranch)

@@ -5,7 +5,7 @@ import "testing"
 // In these rows, a module block leaves one directory, and appears in another before the next lock.
 
 func TestMovedBlocks(t *testing.T) {
-	const shared, ofDev = "acme/net/aws 1.1.0", "acme/net/aws 1.2.0"
+	const oldest, ofDev = "acme/net/aws 1.0.0", "acme/net/aws 1.2.0"
 	locks := func(r *repository, dir, want string) {
 		r.Helper()
 		r.lock("")
@@ -40,52 +40,51 @@ func TestMovedBlocks(t *testing.T) {
 			r.root("dev", widgetAndNet)
 			locks(r, "prod", both("1.1.0"))
 		},
-		"a copy of prod removes nothing": func(r *repository) {
+		"a new directory removes nothing": func(r *repository) {
 			r.root("qa", widgetAndNet)
-			locks(r, "qa", both("1.1.0"))
+			locks(r, "qa", both("1.0.0"))
 		},
 		"a renamed prod does not take the version of a block that dev deletes": func(r *repository) {
-			r.remove("prod")
-			r.root("live", widgetAndNet)
+			r.rename("prod", "live")
 			r.root("dev", widget)
 			locks(r, "live", both("1.1.0"))
 		},
-		"a block with another name is new": func(r *repository) {
+		"a block keeps its version under another name": func(r *repository) {
 			r.root("dev", widget)
 			r.root("network", "vpc="+net)
-			locks(r, "network", shared)
+			locks(r, "network", ofDev)
 		},
 		"a block that appears after a lock is new": func(r *repository) {
 			r.root("dev", widget)
 			r.lock("")
 			r.root("network", net)
-			locks(r, "network", shared)
+			locks(r, "network", oldest)
 		},
-		"a copy of prod does not take the version of a block that dev renames": func(r *repository) {
+		"a new directory does not take the version of a block that dev renames": func(r *repository) {
 			r.root("dev", widget+"; vpc="+net)
 			r.root("qa", widgetAndNet)
-			locks(r, "qa", both("1.1.0"))
+			locks(r, "qa", both("1.0.0"))
 			r.has("dev", both("1.2.0"))
 		},
-		"a copy of prod does not take the version of a block that dev moves into a local module": func(r *repository) {
+		"a new directory does not take the version of a block that dev moves into a local module": func(r *repository) {
 			r.library("library", net)
 			r.root("dev", widget+"; ../library")
 			r.root("qa", widgetAndNet)
-			locks(r, "qa", both("1.1.0"))
+			locks(r, "qa", both("1.0.0"))
 			r.has("dev", both("1.2.0"))
 		},
 		"if dev and prod both lose the block, prod's does not get dev's version": func(r *repository) {
 			r.root("dev", widget)
 			r.root("prod", widget)
 			r.root("prod-network", net)
-			locks(r, "prod-network", shared)
+			locks(r, "prod-network", oldest)
 		},
 		"if two directories gain the block, neither gets dev's version": func(r *repository) {
 			r.root("dev", widget)
 			r.root("network", net)
 			r.root("qa", widgetAndNet)
-			locks(r, "qa", both("1.1.0"))
-			r.has("network", shared)
+			locks(r, "qa", both("1.0.0"))
+			r.has("network", oldest)
 		},
 		"a block that prod restores has its earlier version": func(r *repository) {
 			r.root("prod", widget)
@@ -100,7 +99,7 @@ func TestMovedBlocks(t *testing.T) {
 func TestMovedBlockKeepsItsNestedCalls(t *testing.T) {
 	const app = "acme/app/aws 1.0.0"
 	stories{
-		"the call inside the module keeps its pin": func(r *repository) {
+		"the call inside the module keeps its version": func(r *repository) {
 			r.publish(app + " requires " + net)
 			r.root("dev", widget+"; "+app)
 			r.root("prod", widget+"; "+app)
@@ -125,11 +124,10 @@ func TestMovedBlocksOfABranch(t *testing.T) {
 			r.lock("")
 			r.hasCommits("network tried; prod old; qa untried")
 		},
-		"a copy of prod does not take the commit of a block that dev has deleted earlier": func(r *repository) {
+		"a new directory does not take the commit of a block that dev has deleted earlier": func(r *repository) {
 			r.root("dev", mainBranch+"; dns="+mainBranch)
 			r.root("prod", "dns="+mainBranch)
-			r.lock("--upgrade=" + mainBranch + ":old --root=//qa") // a change of mirror_json, so that it names the new calls
-			r.lockAndCommit(upgradeMain + " --root=//qa")
+			r.lockAndCommit("")
 			r.root("dev", mainBranch)
 			r.lockAndCommit("")
 			r.root("copy", "dns="+mainBranch)

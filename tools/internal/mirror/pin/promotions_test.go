@@ -6,10 +6,9 @@ const promote = "--upgrade --root=//prod --like=//dev"
 
 func TestPromotions(t *testing.T) {
 	stories{
-		"prod gets the providers and modules of dev, and the pins disappear": func(r *repository) {
+		"prod gets the providers and modules of dev": func(r *repository) {
 			r.lock(promote)
 			r.has("prod", both("1.1.0"))
-			r.pins()
 			r.notTaken()
 		},
 		"a promotion of one source leaves the other": func(r *repository) {
@@ -131,6 +130,7 @@ func TestPromotionsOfNewRequirements(t *testing.T) {
 		},
 		"a directory outside --root keeps the old version, which a new directory then gets": func(r *repository) {
 			r.library("unused", widget)
+			r.lock("")
 			r.lock(promote)
 			r.root("new", widget)
 			r.lock("")

@@ -8,29 +8,21 @@ func TestRebaseOfARename(t *testing.T) {
 	renameDev := func(r *repository) func() {
 		return func() {
 			r.rename("dev", "test")
-			r.lock("--moved=dev=test")
+			r.lock("")
 		}
 	}
 	upgradeDev := bothTo("1.2.0", "dev")
 	stories{
-		"the run asks, and --moved keeps main's upgrade": func(r *repository) {
+		"the directory keeps main's upgrade": func(r *repository) {
 			r.rebase(renameDev(r), r.locks(upgradeDev))
-			r.refuses("", errCheckMoves)
-			r.lock("--moved=dev=test")
+			r.lock("")
 			r.has("test", both("1.2.0"))
 			r.has("prod", both("1.1.0"))
 			r.hasUnmovedBystanders()
 		},
-		"--deleted drops the upgrade": func(r *repository) {
-			r.rebase(renameDev(r), r.locks(upgradeDev))
-			r.lock("--deleted=dev")
-			r.has("test", both("1.1.0"))
-			r.hasUnmovedBystanders()
-		},
-		"the run also asks if main has the rename": func(r *repository) {
+		"it keeps our upgrade if main has the rename": func(r *repository) {
 			r.rebase(r.locks(upgradeDev), renameDev(r))
-			r.refuses("", errCheckMoves)
-			r.lock("--moved=dev=test")
+			r.lock("")
 			r.has("test", both("1.2.0"))
 			r.hasUnmovedBystanders()
 		},
@@ -50,11 +42,11 @@ func TestRebaseOfARename(t *testing.T) {
 			r.has("prod", both("1.2.0"))
 			r.hasUnmovedBystanders()
 		},
-		"a directory that only a pin has ever named is deleted after another was added": func(r *repository) {
+		"a directory that only calls a library is deleted after another was added": func(r *repository) {
 			r.library("library", widgetAndNet)
 			r.root("sandbox", "../library")
 			r.lockAndCommit(bothTo("1.2.0", "sandbox"))
-			r.root("qa", widgetAndNet)
+			r.copy("prod", "qa")
 			r.lock("")
 			r.remove("sandbox")
 			r.lock("")
@@ -72,32 +64,23 @@ func TestRebaseOfAnEditedConstraint(t *testing.T) {
 		}
 	}
 	upgrade := bothTo("1.2.0", "dev", "prod")
-	losesUpgrade := func(constraint string) func(*repository) {
-		return func(r *repository) {
-			r.rebase(edit(r, constraint), r.locks(upgrade))
-			main := r.head.parent
-			r.lock("")
-			advice := []string{"--upgrade=acme/widget:1.2.0 --root=//dev", "--upgrade=acme/net/aws:1.2.0 --root=//dev"}
-			r.checkFindsLost(main, advice...)
-			for _, flags := range advice {
-				r.lock(flags)
-			}
-			r.checkFindsLost(main)
-			r.has("dev", both("1.2.0"))
-			r.has("prod", both("1.2.0"))
-			r.hasUnmovedBystanders()
-		}
-	}
 	passes := func(r *repository, version string) {
 		r.Helper()
 		r.lock("")
-		r.checkFindsLost(r.head)
 		r.has("dev", both(version))
 		r.hasUnmovedBystanders()
 	}
+	keepsUpgrade := func(constraint string) func(*repository) {
+		return func(r *repository) {
+			r.rebase(edit(r, constraint), r.locks(upgrade))
+			passes(r, "1.2.0")
+			r.has("prod", both("1.2.0"))
+			r.reports()
+		}
+	}
 	stories{
-		"a looser constraint fails the check, and its advice ends that": losesUpgrade(">= 1.0"),
-		"so does a stricter one that allows both versions":              losesUpgrade("~> 1.1"),
+		"a looser constraint keeps main's upgrade":         keepsUpgrade(">= 1.0"),
+		"so does a stricter one that allows both versions": keepsUpgrade("~> 1.1"),
 		"an edit without a rebase passes": func(r *repository) {
 			edit(r, ">= 1.0")()
 			passes(r, "1.1.0")
@@ -126,8 +109,5 @@ func TestRebaseOfAnEditedConstraint(t *testing.T) {
 			revert()
 			passes(r, "1.1.0")
 		},
-	}.run(t, withBystanders, func(r *repository) {
-		r.root("ahead", "acme/widget >= 0.9; acme/net/aws >= 0.9") // otherwise main's upgrade would give the entry its version
-		r.lockAndCommit("")
-	})
+	}.run(t, withBystanders)
 }

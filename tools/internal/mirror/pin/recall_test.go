@@ -6,13 +6,22 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// In these rows, a requirement is removed and restored. The version comes from an earlier commit.
+// In these rows, a requirement is removed and restored. The version comes from the directory's restored file, or from its
+// removed block.
 
 // removeAndRestore commits the removal of a directory, and brings its files back without locking them.
 func removeAndRestore(r *repository, dir string) {
 	r.remove(dir)
 	r.lockAndCommit("")
 	r.restore(dir)
+}
+
+// removeAndRewrite takes the calls out of dev, and writes them again without locking them. So only its removed blocks have their versions.
+func removeAndRewrite(r *repository, remaining string) {
+	requires := r.directories["dev"].requires
+	r.root("dev", remaining)
+	r.lockAndCommit("")
+	r.root("dev", requires)
 }
 
 func TestRecallOfVersions(t *testing.T) {
@@ -45,7 +54,7 @@ func TestRecallOfVersions(t *testing.T) {
 			r.lock("")
 			r.has("dev", both("1.1.0"))
 		},
-		"a call returns with its last version, although that upgrade changed only the lockfile": func(r *repository) {
+		"a call returns with its last version": func(r *repository) {
 			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0")
 			r.lockAndCommit("--upgrade=acme/net/aws:1.2.0")
 			r.root("prod", widget)
@@ -81,7 +90,7 @@ func TestRecallOfVersions(t *testing.T) {
 			r.lock("")
 			r.has("dev", "acme/net/aws 1.1.0")
 		},
-		"a copy of prod gets the shared versions, although dev was deleted": func(r *repository) {
+		"a copy of prod gets its versions, although dev was deleted": func(r *repository) {
 			r.remove("dev")
 			r.lockAndCommit("")
 			r.root("prod-eu", widgetAndNet)
@@ -106,7 +115,7 @@ func TestRecallOfVersions(t *testing.T) {
 			r.has("prod", both("1.0.0"))
 			r.has("dev", both("1.1.0"))
 		},
-		"a new caller of a library has had no version, so it does not get the pin of the library": func(r *repository) {
+		"a new caller of a library has had no version, so it does not get the library's": func(r *repository) {
 			r.library("library", widgetAndNet)
 			r.root("dev", widget+"; ../library")
 			r.lock("")
@@ -116,41 +125,47 @@ func TestRecallOfVersions(t *testing.T) {
 			r.has("qa", both("1.0.0"))
 			r.has("dev", both("1.1.0"))
 		},
-		"a shallow clone has no earlier version": func(r *repository) {
-			removeAndRestore(r, "dev")
-			r.forgetHistory()
+		"a directory that is written anew has no earlier version": func(r *repository) {
+			r.remove("dev")
+			r.lockAndCommit("")
+			r.root("dev", widgetAndNet)
 			r.lock("")
 			r.has("dev", both("1.0.0"))
 		},
 		"an excluded version does not return, nor does its patch take its place": func(r *repository) {
+			removeAndRewrite(r, widget)
+			r.publish("acme/net/aws 1.1.1")
+			r.exclude("acme/net/aws:1.1.0")
+			r.lock("")
+			r.has("dev", "acme/widget 1.1.0; acme/net/aws 1.0.0")
+		},
+		"a restored file leaves an excluded version as any other file does": func(r *repository) {
 			removeAndRestore(r, "dev")
 			r.publish(elements(both("1.1.1"))...)
 			r.exclude("acme/widget:1.1.0", "acme/net/aws:1.1.0")
 			r.lock("")
-			r.has("dev", both("1.0.0"))
+			r.reports("dev: upgraded acme/widget 1.1.0 1.1.1 (excluded)", "dev: upgraded acme/net/aws 1.1.0 1.1.1 (excluded)")
 		},
-		"a withdrawn provider does not return": func(r *repository) {
+		"a withdrawn provider in a restored file fails the run, and does not downgrade dev": func(r *repository) {
 			removeAndRestore(r, "dev")
+			r.dropUnusedLines()
 			r.withdraw("acme/widget 1.1.0")
+			r.lockWithFailure("", fact.NotFound)
+			r.publish("acme/widget 1.1.0")
 			r.lock("")
-			r.has("dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
-			r.warnedBy("NotRecalled")
+			r.has("dev", both("1.1.0"))
 		},
 		"a withdrawn module does not return": func(r *repository) {
-			removeAndRestore(r, "dev")
+			removeAndRewrite(r, widget)
+			r.dropUnusedLines()
 			r.withdraw("acme/net/aws 1.1.0")
 			r.lock("")
 			r.has("dev", "acme/widget 1.1.0; acme/net/aws 1.0.0")
 			r.warnedBy("NotRecalled")
 		},
-		"a version with another signer does not return": func(r *repository) {
-			removeAndRestore(r, "dev")
-			r.failToVerify("acme/widget 1.1.0", fact.WrongSigner)
-			r.lock("")
-			r.has("dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
-		},
 		"a missing token fails the run, and does not downgrade dev": func(r *repository) {
 			removeAndRestore(r, "dev")
+			r.dropUnusedLines()
 			r.failToVerify("acme/widget 1.1.0", fact.Unauthorized)
 			r.lockWithFailure("", fact.Unauthorized)
 			r.failToVerify("acme/widget 1.1.0", "")
@@ -222,13 +237,13 @@ func TestRecallThroughALibrary(t *testing.T) {
 			r.has("dev", both("1.1.0"))
 			r.has("prod", both("1.0.0"))
 		},
-		"a pin that an upgrade has dropped does not return with its directory": func(r *repository) {
+		"a version that an upgrade has replaced does not return with its directory": func(r *repository) {
 			r.lockAndCommit("--upgrade")
 			removeAndRestore(r, "dev")
 			r.lock("")
 			r.has("dev", both("1.2.0"))
 		},
-		"a pin that an upgrade has dropped does not return when the library is renamed": func(r *repository) {
+		"a version that an upgrade has replaced does not return when the library is renamed": func(r *repository) {
 			r.lockAndCommit("--upgrade")
 			r.rename("library", "common")
 			r.root("dev", "library=../common")
@@ -237,7 +252,7 @@ func TestRecallThroughALibrary(t *testing.T) {
 			r.has("dev", both("1.2.0"))
 			r.has("prod", both("1.2.0"))
 		},
-		"a pin that an upgrade has dropped does not return when the call moves into the directory": func(r *repository) {
+		"a version that an upgrade has replaced does not return when the call moves into the directory": func(r *repository) {
 			r.lockAndCommit("--upgrade")
 			r.root("dev", widgetAndNet)
 			r.lock("")
@@ -250,9 +265,7 @@ func TestRecallThroughALibrary(t *testing.T) {
 func TestRecallOfCommits(t *testing.T) {
 	stories{
 		"dev's call returns with the commit of its trial": func(r *repository) {
-			r.root("dev", "")
-			r.lockAndCommit("")
-			r.restore("dev")
+			removeAndRewrite(r, "")
 			r.lock("")
 			r.hasCommits("dev tried; prod old")
 			r.reports("dev: added " + mainBranch + " tried")
@@ -273,7 +286,7 @@ func TestRecallOfCommits(t *testing.T) {
 			r.hasCommits("dev tried; prod old")
 		},
 		"a commit that the branch has lost does not return": func(r *repository) {
-			removeAndRestore(r, "dev")
+			removeAndRewrite(r, "")
 			r.pointAt(mainBranch, "old")
 			r.lock("")
 			r.hasCommits("dev old; prod old")
@@ -297,7 +310,7 @@ func TestRecallOfCommits(t *testing.T) {
 			r.lock("")
 			r.hasCommits("prod untried; qa untried")
 		},
-		"a directory that last had another ref does not get its earlier commit of the branch": func(r *repository) {
+		"a directory that has lost another ref in an earlier run gets the commit of its removed block": func(r *repository) {
 			r.pointAt("shared.git?ref=work", "untried")
 			r.root("dev", "shared.git?ref=work")
 			r.lockAndCommit("")
@@ -305,16 +318,16 @@ func TestRecallOfCommits(t *testing.T) {
 			r.lockAndCommit("")
 			r.root("dev", mainBranch)
 			r.lock("")
-			r.hasCommits("dev old; prod old")
+			r.hasCommits("dev tried; prod old")
 		},
 	}.run(t, withDevAheadOnABranch)
 }
 
-// dev calls the library under another block name than prod, so mirror_json does not have its call while dev is away.
+// dev calls the library under another block name than prod.
 func TestRecallUnderAnotherBlockName(t *testing.T) {
 	addDev := func(r *repository) { r.root("dev", widget+"; other=../library") }
 	stories{
-		"dev returns with its pin": func(r *repository) {
+		"dev returns with its version": func(r *repository) {
 			addDev(r)
 			r.lock("")
 			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0 --root=//dev")
@@ -341,5 +354,39 @@ func TestRecallUnderAnotherBlockName(t *testing.T) {
 		r.root("prod", "../library")
 		r.lockAndCommit("")
 		r.publish(elements(both("1.1.0"))...)
+	})
+}
+
+// The stack file no longer generates dev's unit, so the provider in its section is marked as removed.
+func TestRecallOfAGeneratedUnit(t *testing.T) {
+	stories{
+		"it returns with its version": func(r *repository) {
+			r.lock("")
+			r.hasWidgets(devDB + " 1.1.0; " + prodDB + " 1.0.0")
+		},
+		"a withdrawn provider does not return": func(r *repository) {
+			r.withdraw("acme/widget 1.1.0")
+			r.lock("")
+			r.hasWidgets(devDB + " 1.0.0")
+			r.warnedBy("NotRecalled", "CheckUpgrade")
+		},
+		"a version with another signer does not return": func(r *repository) {
+			r.failToVerify("acme/widget 1.1.0", fact.WrongSigner)
+			r.lock("")
+			r.hasWidgets(devDB + " 1.0.0")
+		},
+		"a missing token fails the run, and does not downgrade the unit": func(r *repository) {
+			r.failToVerify("acme/widget 1.1.0", fact.Unauthorized)
+			r.lockWithFailure("", fact.Unauthorized)
+			r.failToVerify("acme/widget 1.1.0", "")
+			r.lock("")
+			r.hasWidgets(devDB + " 1.1.0")
+		},
+	}.run(t, withLocalTemplate, func(r *repository) {
+		r.lockAndCommit("--upgrade --root=//" + devDB)
+		r.remove(devDB)
+		r.lockAndCommit("")
+		r.dropUnusedLines()
+		r.restore(devDB)
 	})
 }

@@ -26,7 +26,7 @@ func TestRemovedProviders(t *testing.T) {
 			r.hasWidgets("prod 1.0.0")
 			r.reports("dev: removed acme/widget 1.0.0")
 		},
-		"the version of a pin stays, and not that of the entry": func(r *repository) {
+		"dev's own version stays, and not that of prod": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.root("dev", "")
 			r.lock("")
@@ -41,23 +41,21 @@ func TestRemovedProviders(t *testing.T) {
 		"it is the version of a requirement that returns": func(r *repository) {
 			r.root("prod", "")
 			r.lock("--upgrade")
-			r.commit()
-			r.forgetHistory()
 			r.root("prod", widget)
 			r.lock("")
 			r.hasWidgets("prod 1.0.0; dev 1.3.0")
 		},
-		"it follows --moved": func(r *repository) {
+		"it moves with its directory": func(r *repository) {
 			r.root("prod", "")
 			r.lock("")
 			r.rename("prod", "live")
-			r.lock("--moved=prod=live")
+			r.lock("")
 			r.has("live", "acme/widget 1.0.0 for its state")
 		},
 		"a deleted directory keeps nothing": func(r *repository) {
 			r.remove("dev")
 			r.lock("")
-			r.reports("dev: removed acme/widget 1.0.0")
+			r.checkReports("dev: removed acme/widget 1.0.0")
 		},
 		"--prune waits while a directory is unreadable": func(r *repository) {
 			r.root("prod", "")
@@ -129,25 +127,26 @@ func TestRemovedProviders(t *testing.T) {
 			r.has("dev", "acme/widget 1.0.0 for its state")
 			r.hasWidgets("prod 1.3.0")
 		},
-		"their downgrade does not lower the version for the state": func(r *repository) {
+		"their downgrade of dev counts like their upgrade": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0")
 			r.merge(removeFromDev(r), r.locks("--upgrade=acme/widget:1.0.0"))
 			r.lock("")
-			r.has("dev", "acme/widget 1.1.0 for its state")
+			r.has("dev", "acme/widget 1.0.0 for its state")
 			r.hasWidgets("prod 1.0.0")
 		},
-		"their upgrade to a release that is excluded does not change the version for the state": func(r *repository) {
+		"their upgrade to a release that is excluded stays for the state, and is reported": func(r *repository) {
 			r.merge(removeFromDev(r), r.locks("--upgrade --root=//dev"))
 			r.exclude("acme/widget:1.3.0")
 			r.lock("")
-			r.has("dev", "acme/widget 1.0.0 for its state")
+			r.has("dev", "acme/widget 1.3.0 for its state")
+			r.warnedBy("ReviewExcluded")
 			r.hasWidgets("prod 1.0.0")
 		},
-		"the version for the state stays once the merge is committed": func(r *repository) {
+		"their upgrade also stays if the merge is committed without a lock": func(r *repository) {
 			r.merge(removeFromDev(r), r.locks("--upgrade --root=//dev"))
 			r.commit()
 			r.lock("")
-			r.has("dev", "acme/widget 1.0.0 for its state")
+			r.has("dev", "acme/widget 1.3.0 for its state")
 			r.hasWidgets("prod 1.0.0")
 		},
 		"an excluded release that only a state needs is reported": func(r *repository) {

@@ -69,7 +69,7 @@ func TestRootsWithRules(t *testing.T) {
 			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0 --root=//app:dev")
 			r.root("app", widget)
 			r.lockAndCommit("")
-			r.restore("app")
+			r.root("app", widgetAndNet)
 			r.lock("")
 			r.has("//app:dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
 			r.has("//app:prod", both("1.0.0"))
@@ -79,6 +79,11 @@ func TestRootsWithRules(t *testing.T) {
 			r.lock("")
 			r.has("//app:dev", "acme/widget 1.2.0; acme/net/aws 1.0.0")
 			r.has("//app:prod", "acme/widget 1.1.0; acme/net/aws 1.0.0")
+		},
+		"a rollback that the next run would undo has to wait for the merge commit": func(r *repository) {
+			r.merge(r.locks("--upgrade=acme/widget:1.1.0"), r.locks("--upgrade=acme/widget:1.2.0 --root=//app:dev"))
+			r.lock("")
+			r.refuses("--upgrade=acme/widget:1.1.0 --root=//app:dev", errCheckUpgrade)
 		},
 		"the check finds a downgrade behind a renamed root": func(r *repository) {
 			r.root("app", widget)

@@ -85,26 +85,3 @@ func TestForLockFile(t *testing.T) {
 		}
 	}
 }
-
-func TestEntryForm(t *testing.T) {
-	t.Parallel()
-	untracked, ignored := Lock{IsUntracked: true}, Lock{IsUntracked: true, IsIgnored: true}
-	for name, c := range map[string]struct {
-		entryForm
-		want bool
-	}{
-		"no file":                    {entryForm{isListed: true, wasExact: true}, false},
-		"lock_files":                 {entryForm{Lock: Lock{IsWritten: true}}, true},
-		"tracked":                    {entryForm{isLocked: true, isListed: true}, true},
-		"committed after sync":       {entryForm{isLocked: true, isListed: true, wasConstraint: true}, false},
-		"a test compares":            {entryForm{Lock: Lock{IsCompared: true}, isLocked: true, isListed: true, wasConstraint: true}, true},
-		"untracked":                  {entryForm{Lock: untracked, isLocked: true, isListed: true}, false},
-		"untracked, earlier release": {entryForm{Lock: untracked, isLocked: true, isListed: true, wasExact: true}, true},
-		"untracked, without pins":    {entryForm{Lock: untracked, isLocked: true}, true},
-		"ignored, without pins":      {entryForm{Lock: ignored, isLocked: true}, false},
-	} {
-		if got := c.isExact(); got != c.want {
-			t.Errorf("%s: got %v", name, got)
-		}
-	}
-}

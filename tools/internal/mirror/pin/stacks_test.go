@@ -40,28 +40,27 @@ func TestStacksWithRemoteTemplates(t *testing.T) {
 			r.lock(upgradeDev)
 			r.stackHas("dev", "tried")
 			r.stackHas("prod", "old")
-			r.pins(devDB, devWeb)
 		},
 		"an upgrade cannot select one unit of a stack": func(r *repository) {
 			r.refuses(upgradeMain+" --root=//"+devDB, pin.ErrStackCommit)
 		},
-		"a new unit gets the commit of its stack, and neither the shared one nor the tip": func(r *repository) {
+		"a new unit gets the commit of its stack, and neither the oldest one nor the tip": func(r *repository) {
 			r.lockAndCommit(upgradeDev)
 			r.push(mainBranch, "untried")
 			r.stack("dev", mainBranch, "cache")
 			r.lock("")
 			r.stackHas("dev", "tried")
 			r.stackHas("prod", "old")
-			r.warnedBy("CheckStacks")
+			r.warnedBy()
 		},
-		"a new stack gets the shared commit": func(r *repository) {
+		"a new stack gets the oldest commit": func(r *repository) {
 			r.lockAndCommit(upgradeDev)
 			r.stack("qa", mainBranch, "db")
 			r.lock("")
 			r.stackHas("qa", "old")
 		},
 		"a stack that has run without being locked gets the tip": func(r *repository) {
-			r.ranUnlocked = "qa"
+			r.markUnlocked("qa")
 			r.stack("qa", mainBranch, "db", "web")
 			r.stack("new", mainBranch, "db")
 			r.lock("")
@@ -77,7 +76,6 @@ func TestStacksWithRemoteTemplates(t *testing.T) {
 			r.push(mainBranch, "untried")
 			r.lock("--upgrade --root=//prod/... --like=//dev/...")
 			r.stackHas("prod", "tried")
-			r.pins()
 		},
 		"a promotion does not rewind a stack": func(r *repository) {
 			r.lock(upgradeMain + " --root=//prod/...")

@@ -19,7 +19,7 @@ func TestUnits(t *testing.T) {
 			r.hasWidgets("dev 2.0.0; prod 1.0.0")
 			r.reports("dev: upgraded acme/widget 1.0.0 2.0.0 (upgrade)")
 		},
-		"a new unit gets the shared version, with a warning that it may have run another": func(r *repository) {
+		"a new unit gets the oldest version, with a warning that it may have run another": func(r *repository) {
 			r.lock("--upgrade --root=//dev")
 			r.unit("qa", "../library")
 			r.lock("")
@@ -52,13 +52,13 @@ func TestUnits(t *testing.T) {
 			r.lock("")
 			r.hasWidgets("dev 2.0.0; prod 1.0.0")
 		},
-		"a unit keeps its pin when it gets a file of its own": func(r *repository) {
+		"a unit keeps its version when it gets a file of its own": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.library("dev", "acme/widget >= 0.5")
 			r.lock("")
 			r.hasWidgets("dev 1.1.0; prod 1.0.0")
 		},
-		"a call in the source keeps its pin after its constraint is loosened": func(r *repository) {
+		"a call in the source keeps its version after its constraint is loosened": func(r *repository) {
 			r.publish("acme/net/aws 1.0.0")
 			r.library("library", net)
 			r.lock("--prune")

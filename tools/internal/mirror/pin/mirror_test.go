@@ -1,0 +1,92 @@
+package pin_test
+
+import "testing"
+
+// In these rows, a line of mirror_json loses its last user.
+
+func TestUnusedVersions(t *testing.T) {
+	const widgetTo = "--upgrade=acme/widget:"
+	stories{
+		"it stays, so that a promotion to it on another branch still passes": func(r *repository) {
+			r.lock("")
+			r.mirrors("acme/widget 1.0.0; acme/widget 1.1.0 unused; acme/widget 1.2.0")
+		},
+		"it outlasts a run that changes no version of its source": func(r *repository) {
+			r.publish("acme/gadget 1.0.0")
+			r.root("qa", widget+"; acme/gadget 1.0.0")
+			r.lock("")
+			r.mirrors("acme/gadget 1.0.0; acme/widget 1.0.0; acme/widget 1.1.0 unused; acme/widget 1.2.0")
+		},
+		"the next unused version takes its place": func(r *repository) {
+			r.lock(widgetTo + "1.3.0 --root=//dev")
+			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0 unused; acme/widget 1.3.0")
+		},
+		"it leaves once a further version is in use": func(r *repository) {
+			r.root("qa", "acme/widget 1.3.0")
+			r.lock("")
+			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0; acme/widget 1.3.0")
+		},
+		"a team with one version has none": func(r *repository) {
+			r.lock(widgetTo + "1.2.0")
+			r.lock("--upgrade")
+			r.mirrors("acme/widget 1.3.0")
+		},
+		"--prune drops it": func(r *repository) {
+			r.lock("--prune")
+			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0")
+		},
+		"it leaves at once if it is excluded": func(r *repository) {
+			r.exclude("acme/widget:1.1.0")
+			r.lock("")
+			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0")
+		},
+		"it leaves with the last user of its source": func(r *repository) {
+			r.remove("dev")
+			r.remove("prod")
+			r.lock("")
+			r.mirrors("")
+		},
+		"nothing leaves while a directory is not checked out": func(r *repository) {
+			r.leaveOut("prod")
+			r.lock("--upgrade --prune")
+			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0 unused; acme/widget 1.2.0 unused; acme/widget 1.3.0")
+		},
+		"a new directory does not get it": func(r *repository) {
+			r.root("qa", "acme/widget < 1.2")
+			r.lock("")
+			r.hasWidgets("qa 1.0.0; dev 1.2.0; prod 1.0.0")
+		},
+		"a new directory gets the newest release, if no other line fits": func(r *repository) {
+			r.publish("acme/widget 1.1.1")
+			r.root("qa", "acme/widget ~> 1.1.0")
+			r.lock("")
+			r.hasWidgets("qa 1.1.1; dev 1.2.0; prod 1.0.0")
+		},
+		"an edited constraint does not get it": func(r *repository) {
+			r.publish("acme/widget 1.1.1")
+			r.root("prod", "acme/widget ~> 1.1.0")
+			r.lock("")
+			r.hasWidgets("dev 1.2.0; prod 1.1.1")
+		},
+	}.run(t, withWidget, func(r *repository) {
+		r.lock(widgetTo + "1.1.0 --root=//dev")
+		r.lockAndCommit(widgetTo + "1.2.0 --root=//dev")
+	})
+}
+
+func TestUnusedCommits(t *testing.T) {
+	stories{
+		"a new directory does not get it, although it has the plain name": func(r *repository) {
+			r.lock("--upgrade --root=//... --like=//dev")
+			r.root("new", mainBranch)
+			r.lock("")
+			r.hasCommits("new tried; prod tried")
+			r.mirrors(mainBranch + " old unused; " + mainBranch + " tried")
+		},
+		"it leaves if a merge gives its name to another commit": func(r *repository) {
+			r.merge(r.locks(upgradeMain+" --root=//qa"), r.locks("--upgrade"))
+			r.lock("")
+			r.hasCommits("dev untried; qa untried; prod untried")
+		},
+	}.run(t, withDevAheadOnABranch)
+}
