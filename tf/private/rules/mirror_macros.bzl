@@ -43,6 +43,7 @@ def tf_providers_lock(
     """
 
     # With both lock_files and requirements, a target is of use without mirror_json, which another target may write.
+    # Beside a hand-written list, the helper uses these defaults only if some directory has a versions file.
     only_writes_lock_files = lock_files and requirements
     if CONFIG.default_mirror_json and not (mirror_json or only_writes_lock_files or native.package_name()):
         mirror_json = CONFIG.default_mirror_json

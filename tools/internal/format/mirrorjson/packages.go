@@ -31,7 +31,11 @@ func (p Package) isValid() bool {
 	if !fact.IsRegistryModule(p.Module) {
 		return p.Version == ""
 	}
-	_, err := provider.ParseVersion(strings.TrimPrefix(p.Version, "v"))
+	version := p.Version
+	if p.Module != "" {
+		version = strings.TrimPrefix(version, "v")
+	}
+	_, err := provider.ParseVersion(version)
 	return err == nil && p.Version != ""
 }
 

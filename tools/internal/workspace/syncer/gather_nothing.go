@@ -30,12 +30,12 @@ func checkReadsSomething(ctx context.Context, g gathered) error {
 		return cmp.Or(checkFileIsRead(g), checkPatternsMatch(g))
 	}
 	request := g.Lock.Request
-	if request.MirrorJSON == "" || isHandWritten(g.abs(request.MirrorJSON)) {
+	if request.MirrorJSON == "" || !g.isMirrorUnread && isHandWritten(g.abs(request.MirrorJSON)) {
 		return nil
 	}
 	text, _ := mirrorjson.Read(g.abs(request.MirrorJSON)) // isHandWritten is true for a file that cannot be parsed
 	file, _ := mirrorjson.Parse(text)
-	isGenerated := file.IsGenerated()
+	isGenerated := file.IsGenerated() || g.isMirrorUnread
 	switch {
 	case !isGenerated && locksUnlisted(g): // which this run would remove
 	case len(g.scope.dependencyLocks) > 0, len(request.OtherMirrorJSON) > 0:
