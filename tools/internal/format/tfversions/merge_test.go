@@ -6,7 +6,9 @@ func TestMergeOfBlocks(t *testing.T) {
 	t.Parallel()
 	const twoCalls = "net 1.0.0 a; net 1.1.0 b"
 	for name, c := range map[string]struct{ base, ours, theirs, want string }{
-		"each side changes one source": {"widget 1.0.0; net 1.0.0", "widget 1.1.0; net 1.0.0", "widget 1.0.0; net 1.2.0", "widget 1.1.0; net 1.2.0"},
+		"each side changes one source": {
+			"widget 1.0.0; net 1.0.0", "widget 1.1.0; net 1.0.0", "widget 1.0.0; net 1.2.0", "widget 1.1.0; net 1.2.0",
+		},
 		"a downgrade wins":             {"widget 1.1.0", "widget 1.1.0", "widget 1.0.0", "widget 1.0.0"},
 		"the same change":              {"widget 1.0.0", "widget 1.1.0", "widget 1.1.0", "widget 1.1.0"},
 		"each side adds a source":      {"", "widget 1.0.0", "net 1.0.0", "widget 1.0.0; net 1.0.0"},

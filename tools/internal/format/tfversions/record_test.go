@@ -30,7 +30,8 @@ func TestFind(t *testing.T) {
 
 func TestPartsOfARecordComeBeforeItsOwnBlocks(t *testing.T) {
 	t.Parallel()
-	r := &Record{Blocks: blocks("widget 2.0.0; net 1.0.0"), Unit: blocks("widget 1.0.0"), Targets: map[string]Blocks{":prod": blocks("net 1.1.0")}}
+	r := &Record{Blocks: blocks("widget 2.0.0; net 1.0.0"), Unit: blocks("widget 1.0.0")}
+	r.Targets = map[string]Blocks{":prod": blocks("net 1.1.0")}
 	equal(t, r.OfUnit(widget, isFirstMajor), blocks("widget 1.0.0"))
 	equal(t, r.OfUnit(widget, func(version string) bool { return !isFirstMajor(version) }), blocks("widget 2.0.0"))
 	equal(t, r.OfTarget(TargetName("live/app", "//live/app:prod"), net), blocks("net 1.1.0"))
@@ -41,7 +42,8 @@ func TestPartsOfARecordComeBeforeItsOwnBlocks(t *testing.T) {
 
 func TestNormal(t *testing.T) {
 	t.Parallel()
-	equal(t, blocks("net 1.10.0 c; net 1.9.0 b removed; widget 1.0.0; net 1.9.0 a").Normal(), blocks("widget 1.0.0; net 1.9.0 a b; net 1.10.0 c"))
+	unsorted := blocks("net 1.10.0 c; net 1.9.0 b removed; widget 1.0.0; net 1.9.0 a")
+	equal(t, unsorted.Normal(), blocks("widget 1.0.0; net 1.9.0 a b; net 1.10.0 c"))
 	equal(t, blocks("net 1.0.0 a; net 1.0.0 b").Normal(), blocks("net 1.0.0"))
 }
 

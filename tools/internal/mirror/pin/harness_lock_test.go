@@ -61,8 +61,8 @@ func (r *repository) lockWith(o options) {
 	r.checkInvariant(result)
 }
 
-// killLock is lock for a run that is killed after it has written the records and mirror_json, and before it has written the lockfile. The next run
-// lays the new record over the former facts.
+// killLock is lock for a run that is killed after it has written the records and mirror_json, and before it has written the lockfile.
+// The next run lays the new record over the former facts.
 func (r *repository) killLock(flags string) {
 	r.Helper()
 	result, err := r.run(r.parseFlags(flags))

@@ -11,8 +11,8 @@ import (
 )
 
 // DivergedSources warns of each source without versions that the two sides of a merge have locked with different content, unless
-// directories have their own commits of it. Nothing orders the contents of an archive or a tag, and the callers of a hand-written entry cannot leave
-// its commit. So the lockfile that the user has kept decides.
+// directories have their own commits of it. Nothing orders the contents of an archive or a tag, and the callers of a hand-written entry
+// cannot leave its commit. So the lockfile that the user has kept decides.
 func (p *Plan) DivergedSources() (warnings []string) {
 	if p.Merge == nil {
 		return nil

@@ -11,9 +11,9 @@ import (
 
 // This file says which facts belong in the record of mirror_json (see fact.Record), and which elements of a record count.
 //
-// Guarantee: with the record laid over them, any facts give each entry the same version, and each Git ref the same shared commit.
+// Guarantee: with the record laid over them, any facts give each entry the same version, and the plain name of a Git ref the same commit.
 
-// RecordOf returns the decisions among some facts: the versions of ranges, and the shared commits of the Git refs that are no releases.
+// RecordOf returns the decisions among some facts: the versions of ranges, and the commits under the plain names of Git refs that may move.
 func RecordOf(facts fact.Facts, tool provider.Tool) fact.Record {
 	record := fact.Record{}
 	for key := range facts {

@@ -9,7 +9,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Five kinds of files record versions: locked.tfversions, MODULE.bazel.lock (the facts), mirror_json, BUILD files (the lists of their
@@ -50,11 +49,6 @@ type Files struct {
 
 // lacks reports whether the files are those of a commit that does not have a directory or unit.
 func (f Files) lacks(dir string) bool { return f.Lacks != nil && f.Lacks(dir) }
-
-// directoryOf returns the directory of the file that a reason names, relative to the workspace.
-func (f Files) directoryOf(reason wantedby.Reason) string {
-	return reason.Directory(f.MirrorDir)
-}
 
 // Lists are the providers and remote_modules attributes of a rule.
 type Lists struct {
