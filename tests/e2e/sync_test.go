@@ -32,6 +32,7 @@ func TestSync(t *testing.T) {
 	if fetched := p.external("demo_"); len(fetched) != 1 {
 		t.Errorf("fetched %q, want one of the two versions", fetched)
 	}
+	p.checkSection("//pet:pet.validate")
 	p.reg.Reset()
 	p.pass("run", "--lockfile_mode=error", sync, "--", "--check")
 	p.wantSilence()
@@ -47,6 +48,19 @@ func TestSync(t *testing.T) {
 		t.Errorf("want 1 to destroy, got:\n%s", plan)
 	}
 	p.checkPins(requires(">= 1.0"))
+}
+
+// checkSection edits the top file, from which the test of a shared module has its versions.
+func (p *project) checkSection(test string) {
+	top := p.read("locked.tfversions")
+	p.pass("test", test)
+	p.write("locked.tfversions", top+"# a comment\n")
+	if r := p.pass("test", test); !strings.Contains(r.Stdout+r.Stderr, "(cached)") {
+		p.t.Errorf("the test has run again:\n%s%s", r.Stdout, r.Stderr)
+	}
+	p.write("locked.tfversions", top+"invalid\n")
+	p.fail([]string{"locked.tfversions:"}, "test", "--test_output=errors", test)
+	p.write("locked.tfversions", top)
 }
 
 // checkPins gives two roots of one module different versions. One is in a comprehension, and lists none itself.

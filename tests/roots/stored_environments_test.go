@@ -81,23 +81,16 @@ func testStoredEnvironmentPlans(m monorepo) {
 	m.equal(s.states(), want)
 }
 
-// expectSyncKeeps runs sync, which may add the record to providers.json and change its layout. All else stays, apart from one file.
+// expectSyncKeeps runs sync, which converts providers.json and adds the versions files. All else stays, apart from one file. So do the
+// versions of the mirror, and the lists of the targets.
 func (m monorepo) expectSyncKeeps(sync, except string) {
-	reasons := func() map[string]bool {
-		var items []struct {
-			Entry, Module string
-			WantedBy      []string `json:"wanted_by"`
-		}
-		m.must(json.Unmarshal([]byte(m.read("providers.json")), &items))
-		all := map[string]bool{}
-		for _, item := range items {
-			for _, reason := range item.WantedBy {
-				all[item.Entry+item.Module+" for "+reason] = true
-			}
-		}
-		return all
+	versions := func() string {
+		packages, _ := m.sh(0, "bazel cquery --output=files @tf_toolchains//:mirror | sort")
+		return packages
 	}
-	before := reasons()
-	m.sh(0, sync+"; git diff --exit-code -- . ':!providers.json' ':!"+except+"'")
-	m.equal(reasons(), before)
+	before := versions()
+	m.equal(before == "", false)
+	m.sh(0, sync+"; git diff --exit-code -- . ':!providers.json' ':!"+except+"'; "+sync+" -- --check")
+	m.equal(strings.Contains(m.read("providers.json"), "wanted_by"), false)
+	m.equal(versions(), before)
 }
