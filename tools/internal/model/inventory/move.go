@@ -63,9 +63,20 @@ func (c *Comparison) matchNamed(m Move) error {
 		return nil
 	case m.isOfRoot():
 		return fmt.Errorf("%w: sync finds no root %s, or it is named twice", ErrMove, m.To)
+	case !c.mayMeanState(m): // it names a unit, a shared module or a parent, or has been followed already
+		return nil
 	}
 	return fmt.Errorf("%w: no root in %s has the name of one that %s lists in %s. To move a root to another name, give both labels",
 		ErrMove, m.To, FileName, m.From)
+}
+
+// mayMeanState reports whether the old package of a move has a record, or the new one has a root that could continue a state.
+func (c *Comparison) mayMeanState(m Move) bool {
+	hasRoot := slices.ContainsFunc(c.roots, func(root Root) bool { return deployment.Package(root.Label) == m.To })
+	return slices.ContainsFunc(slices.Concat(c.entries, c.left), func(r *record) bool {
+		hasLabel := func(root Root) bool { return root.Label == r.Label }
+		return deployment.Package(r.Label) == m.From || hasRoot && (r.isLeft || !slices.ContainsFunc(c.roots, hasLabel))
+	})
 }
 
 // named returns the records that the old side of a move may mean. An entry that its root still has is the last resort.
