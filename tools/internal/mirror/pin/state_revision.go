@@ -3,6 +3,8 @@ package pin
 import (
 	"cmp"
 	"slices"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
 // A report compares the version of each present target and hand-written entry with the version that it had in a base revision. In this
@@ -27,7 +29,17 @@ func (s *State) versionOf(t *Target, use Use, now *State) string {
 		had = s.pinned(t.Module, use)
 	}
 	inLockFile := s.lockFile(t, use)
-	return cmp.Or(use.Newest(inLockFile), s.formerVersion(t, use, had), highest(inLockFile))
+	return cmp.Or(use.Newest(inLockFile), s.replacedVersion(t, use, had), highest(inLockFile))
+}
+
+// replacedVersion is formerVersion, except for a call whose edited constraint excludes the block that names it. That call leaves its
+// version, even if it takes one that the directory has for another call.
+func (s *State) replacedVersion(t *Target, use Use, had []string) string {
+	named := s.blocksOf(t, use).Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Names(use.Call.Site) }).Versions()
+	if len(had) > 0 && len(named) > 0 && use.Newest(named) == "" {
+		return highest(named)
+	}
+	return s.formerVersion(t, use, had)
 }
 
 // ranAsDirectory reports whether a root stands for a directory that was deployed without a root in a revision. Such a root is not new: it
