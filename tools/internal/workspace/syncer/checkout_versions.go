@@ -140,5 +140,35 @@ func mergeVersionsFile(ctx context.Context, co checkout, name string, conflict *
 	if errOurs != nil || errTheirs != nil {
 		return nil, fmt.Errorf("%s:%d: %w; keep the versions that you want, and run this command again", name, conflict.Line, tfversions.ErrConflict)
 	}
+	if ours["."] != nil && theirs["."] != nil && ours["."].ID != theirs["."].ID {
+		if text := onlySideWith(ctx, co, name); text != nil {
+			return tfversions.Parse(name, text, co.Lock.Request.Tool)
+		}
+	}
 	return tfversions.Merge(base, ours, theirs), nil
+}
+
+// onlySideWith returns the text of a file that only one side of the merge has, or nil. If that side has also deleted a directory, Git takes
+// the two for a rename, and brings in the other side's changes of the deleted one.
+func onlySideWith(ctx context.Context, co checkout, name string) []byte {
+	repo, _, _ := git.Find(co.Lock.Lockfile)
+	if repo == nil {
+		return nil
+	}
+	m, _ := repo.Offline().Merge(ctx, name, co.mirror.name) // without the sides, the markers decide
+	if m == nil {
+		return nil
+	}
+	var texts [][]byte
+	for _, commit := range []string{m.Ours, m.Theirs} {
+		side, _ := git.At(co.dir, commit)
+		side.IsOffline = true
+		if text, err := side.Read(ctx, name); err == nil {
+			texts = append(texts, text)
+		}
+	}
+	if len(texts) != 1 {
+		return nil
+	}
+	return texts[0]
 }
