@@ -8,7 +8,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -97,6 +99,18 @@ func (c *Conversion) Convert(targets []*pin.Target) tfversions.Book {
 	}
 	maps.DeleteFunc(book, func(_ string, r *tfversions.Record) bool { return r == nil })
 	return book
+}
+
+// Stated is Convert without the versions that only the facts select. Once a lockfile has been migrated, those are the newest releases.
+func (c *Conversion) Stated(targets []*pin.Target) tfversions.Book {
+	if len(c.files.MirrorJSON.Record) > 0 {
+		return c.Convert(targets)
+	}
+	l := c.Lock
+	l.Entries, l.Items = nil, slices.DeleteFunc(slices.Clone(l.Items), func(item mirrorjson.Item) bool {
+		return !slices.ContainsFunc(item.WantedBy, func(r wantedby.Reason) bool { return strings.HasPrefix(r.String(), "pin of ") })
+	})
+	return NewIndex(l).Book()
 }
 
 // readWithLockedModules returns the configuration of each target. It has been read with the modules of the working tree, and another

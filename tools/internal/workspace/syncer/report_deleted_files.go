@@ -32,11 +32,22 @@ func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	return names
 }
 
-// deletionWarnings offers the command that undoes a deletion. It restores both files, since the run rewrites one to match the other.
+// deletionWarnings offers the command that undoes a deletion.
 func deletionWarnings(ctx context.Context, g gathered, deleted []string) []string {
 	if len(deleted) == 0 {
 		return nil
 	}
+	loss := "versions are selected anew"
+	if len(g.record.inUse)+len(g.records.files) > 0 {
+		loss = "checksums are recorded anew"
+	}
+	return []string{fmt.Sprintf("%s, so %s. To return to those of HEAD, run:\n    %s\n"+
+		"If you have uncommitted changes or a merge in progress, then run: %s",
+		describeDeletion(g, deleted), loss, restoringCommand(ctx, g, deleted), hub.LockCommand())}
+}
+
+// restoringCommand restores both files, since a run rewrites one to match the other.
+func restoringCommand(ctx context.Context, g gathered, deleted []string) string {
 	head, _ := git.At(g.dir, "HEAD") // it has the deleted files
 	command := []string{"git", "restore", "--source=HEAD", "--staged", "--worktree"}
 	for _, name := range distinct(deleted, []string{filepath.Base(g.Lock.Lockfile), g.mirror.name}) {
@@ -44,13 +55,22 @@ func deletionWarnings(ctx context.Context, g gathered, deleted []string) []strin
 			command = append(command, ":/"+head.Path(name)) // whatever the working directory is
 		}
 	}
-	loss := "versions are selected anew"
-	if len(g.record.inUse)+len(g.records.files) > 0 && !slices.Contains(deleted, g.mirror.name) {
-		loss = "checksums are recorded anew"
+	return shell.Words(command...)
+}
+
+// checkFormerNotDeleted fails if a deleted file has held the versions, in the former format. New versions files would have others, and
+// would take precedence even after that file is restored.
+func checkFormerNotDeleted(ctx context.Context, g gathered, c choice) error {
+	if len(g.records.files) > 0 {
+		return nil
 	}
-	return []string{fmt.Sprintf("%s, so %s. To return to those of HEAD, run:\n    %s\n"+
-		"If you have uncommitted changes or a merge in progress, then run: %s",
-		describeDeletion(g, deleted), loss, shell.Words(command...), hub.LockCommand())}
+	deleted := deletedFiles(ctx, g, c)
+	areInFacts := g.mirror.file.IsFormer() && len(g.mirror.file.Record) == 0
+	if !slices.Contains(deleted, g.mirror.name) && (len(deleted) == 0 || !areInFacts) {
+		return nil
+	}
+	return fmt.Errorf("%w, because %s. To restore them, run:\n    %s\nTo select all versions anew, commit the deletion first",
+		ErrDoubtful, describeDeletion(g, deleted), restoringCommand(ctx, g, deleted))
 }
 
 func describeDeletion(g gathered, deleted []string) string {

@@ -31,20 +31,30 @@ func lostUpgradeWarnings(g gathered, c choice) (warnings []string) {
 	if theirs != nil || g.versions.former == nil || len(g.records.files) == 0 {
 		return distinct(warnings)
 	}
-	roots := map[string][]string{} // by the flag that upgrades them
-	for dir, r := range g.versions.former.Convert(g.scope.targets) {
+	newer, older := map[string][]string{}, map[string][]string{} // the directories, by the flag that selects the former version
+	for dir, r := range g.versions.former.Stated(g.scope.targets) {
 		for _, b := range r.Blocks {
 			now := c.Book[dir].All().Of(b.Source)
 			if len(now) > 0 && !slices.Contains(now.Versions(), b.Version) && !c.plan.SharedModules()[dir] {
-				flag := "--upgrade=" + pin.Short(b.Source, g.Lock.Request.Tool) + ":" + b.Version
+				flag, roots := "--upgrade="+pin.Short(b.Source, g.Lock.Request.Tool)+":"+b.Version, newer
+				if newest := (pin.Requirement{Kind: b.Kind}).Newest(append(now.Versions(), b.Version)); newest != "" && newest != b.Version {
+					roots = older
+				}
 				roots[flag] = append(roots[flag], "--root=/"+path.Join("/", dir))
 			}
 		}
 	}
-	for flag, dirs := range roots {
+	command := func(flag string, dirs []string) string {
+		return hub.LockCommand(shell.Words(append([]string{flag}, distinct(dirs)...)...))
+	}
+	for flag, dirs := range older { // users paste a command that has its own line, and this one would usually undo an upgrade
+		warnings = append(warnings, fmt.Sprintf("%s is in the former format, and has an older version than %s, which takes precedence. "+
+			"Only if a branch has rolled back on purpose, run `%s`", g.mirror.name, tfversions.FileName, command(flag, dirs)))
+	}
+	for flag, dirs := range newer {
 		warnings = append(warnings, fmt.Sprintf("%s is in the former format, and has another version than %s, which takes precedence. "+
 			"If a branch has made that change on purpose, keep it with:\n    %s",
-			g.mirror.name, tfversions.FileName, hub.LockCommand(shell.Words(append([]string{flag}, distinct(dirs)...)...))))
+			g.mirror.name, tfversions.FileName, command(flag, dirs)))
 	}
 	return distinct(warnings)
 }

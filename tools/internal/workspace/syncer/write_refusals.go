@@ -29,7 +29,8 @@ func checkWritable(ctx context.Context, g gathered, c choice) error {
 	if !g.writes || g.mirror.path == "" {
 		return nil
 	}
-	for _, check := range []func(context.Context, gathered, choice) error{checkConvertible, checkNotDeleted, checkNotIgnored} {
+	checks := []func(context.Context, gathered, choice) error{checkConvertible, checkFormerNotDeleted, checkNotDeleted, checkNotIgnored}
+	for _, check := range checks {
 		if err := check(ctx, g, c); err != nil {
 			return err
 		}
