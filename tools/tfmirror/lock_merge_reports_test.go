@@ -106,7 +106,6 @@ func TestMergeNamesTheCommitsThatDiffer(t *testing.T) {
 	w.expectSame("commits that differ", []string{"dev newer older newer", "qa old older older"}, got)
 }
 
-// The revert brings back dev's pin from before the promotion, so the working tree seems to give dev that version again.
 func TestRevertOfAPromotionReportsNoChangeOfDev(t *testing.T) {
 	t.Parallel()
 	revert := func(w *team, upgrade func(version string, flags ...string), scope []string) {
@@ -115,7 +114,7 @@ func TestRevertOfAPromotionReportsNoChangeOfDev(t *testing.T) {
 		w.lockAndCommit("--upgrade", "--root=//prod", "--root=//qa", "--like=//dev")
 		upgrade("1.2.0", scope...)
 		w.commit()
-		w.conflict("revert", "HEAD~")
+		_, _ = w.tryGit("revert", "--no-commit", "HEAD~") // may conflict
 		w.take("--ours", bazelLock)
 		w.expectSame("changes of dev", []resolution.Change(nil), w.lockMerge().changesOf("dev"))
 	}

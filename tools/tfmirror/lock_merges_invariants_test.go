@@ -9,7 +9,7 @@ import (
 
 // untouched returns the directories whose configuration, versions and commit are the same in main and in both topics. sides has the
 // versionsByName of the topics, and commits the commitsByName of main and the topics.
-func (h *mergeHistory) untouched(sides []map[string]string, commits []map[string]usedCommit) (dirs []string) {
+func (h *mergeHistory) untouched(sides []map[string]string, commits []map[string]int) (dirs []string) {
 	isTouched := map[string]bool{} // by first name
 	for i, topic := range []string{"topic0", "topic1"} {
 		for key, version := range h.onMain {
@@ -19,7 +19,7 @@ func (h *mergeHistory) untouched(sides []map[string]string, commits []map[string
 		edited := strings.Fields(h.git("diff", "--name-only", "--no-renames", "main", topic, "--", "*.tf", "*/terragrunt.hcl"))
 		for name, dir := range h.atBase {
 			isRead := func(file string) bool { return strings.HasPrefix(file, dir+"/") || h.callsEdited(dir, file) }
-			isTouched[name] = isTouched[name] || slices.ContainsFunc(edited, isRead) || commits[i+1][name].index != commits[0][name].index
+			isTouched[name] = isTouched[name] || slices.ContainsFunc(edited, isRead) || commits[i+1][name] != commits[0][name]
 		}
 	}
 	for name, dir := range h.atBase {
@@ -42,5 +42,5 @@ func (h *mergeHistory) callsEdited(dir, file string) bool {
 
 // lockMerged locks a merge that is in progress.
 func (h *mergeHistory) lockMerged(untouched []string) {
-	h.expectNoOfferTo(untouched, h.lockAsAdvised()+h.expectSecondLockIdle())
+	h.expectNoOfferTo(untouched, h.loggedLock()+h.expectSecondLockIdle())
 }

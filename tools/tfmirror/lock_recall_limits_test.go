@@ -31,7 +31,7 @@ func TestSyncRecallsVersions(t *testing.T) {
 		locksFirst        bool
 	}{
 		"directory":                        {"dev", "dev", false},
-		"directory without its BUILD file": {"dev", "dev/*.tf", false},
+		"directory without its BUILD file": {"dev", "dev/*.tf*", false},
 		"call":                             {"dev/net.tf", "dev/net.tf", false},
 		"call, with the lock target first": {"dev/net.tf", "dev/net.tf", true},
 		"call of prod":                     {"prod/net.tf", "prod/net.tf", false},
@@ -55,8 +55,8 @@ func TestSyncRecallsVersions(t *testing.T) {
 				w.lock(0)
 			}
 			out := w.sync(0)
-			if c.restored != "dev" && !c.locksFirst {
-				w.expectMentions(out, map[string]int{"net/aws, and gets " + versionOfEnvironment[path.Dir(c.restored)] + " from an earlier commit": 1})
+			if c.removed != "dev" && !c.locksFirst {
+				w.expectMentions(out, map[string]int{"net/aws, and gets " + versionOfEnvironment[path.Dir(c.restored)] + " from its removed block": 1})
 			}
 			w.settled()
 			w.expect("dev", "net:1.1.0 widget:1.1.0")
@@ -65,7 +65,7 @@ func TestSyncRecallsVersions(t *testing.T) {
 	}
 }
 
-// The commit has the old lock again, so no run has looked at the history. The base has net only for dev, at a newer version.
+// The base has net only for dev, at a newer version.
 func TestRevertedRemovalIsNoDowngrade(t *testing.T) {
 	w := newAheadTeam(t)
 	w.remove("prod/net.tf")

@@ -11,12 +11,16 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
-// newRecordTeam has committed four directories. dev and prod follow the entries, which select 1.1.0. behind has a pin of 1.0.0, and
-// ahead one of 1.2.0. 1.3.0 is the newest release. The result is the lockfile of the first commit, in which all had 1.0.0.
+var gadgetRange = "resolve/" + sourceNamed("gadget") + "/~> 1.0"
+
+// newRecordTeam has committed four directories. dev, prod and a hand-written range of gadget have 1.1.0. behind has 1.0.0, and ahead
+// 1.2.0. 1.3.0 is the newest release. The result is the lockfile of the first commit, in which all had 1.0.0.
 func newRecordTeam(t *testing.T) (w *team, firstLockfile string) {
 	w = newTeam(t)
 	w.write("BUILD.bazel", patternRule)
+	w.write("providers.json", fmt.Sprintf(`["%s:~> 1.0", "%[1]s:1.0.0"]`, sourceNamed("gadget")))
 	release := func(version string) {
+		w.publish("gadget", version)
 		w.publish("widget", version)
 		w.publish("subnet", version)
 		w.publish("net", version, needs("subnet", "~> 1.0"))
@@ -53,11 +57,7 @@ func (w *team) lockWithoutRecording(code int, args ...string) string {
 
 func TestLostLockfileChangesNoVersion(t *testing.T) {
 	w, first := newRecordTeam(t)
-	w.expectSame("record", fact.Record{
-		"resolve/" + sourceNamed("widget") + "/~> 1.0":        "1.1.0",
-		"module/resolve/" + sourceNamed("net") + "/~> 1.0":    "1.1.0",
-		"module/resolve/" + sourceNamed("subnet") + "/~> 1.0": "1.1.0",
-	}, w.decisions())
+	w.expectSame("record", fact.Record{gadgetRange: "1.1.0"}, w.decisions())
 	for _, lockfile := range []string{first, emptyBazelLock} {
 		w.write(bazelLock, lockfile)
 		w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")
@@ -76,12 +76,13 @@ func TestLostLockfileChangesNoVersion(t *testing.T) {
 func TestCheckFailsIfTheLockfileSelectsAnotherVersion(t *testing.T) {
 	w, _ := newRecordTeam(t)
 	w.editFacts(func(facts fact.Facts) {
-		facts.Set("resolve/"+sourceNamed("widget")+"/~> 1.0", fact.Selection{Version: "1.0.0"})
+		facts.Set(gadgetRange, fact.Selection{Version: "1.0.0"})
 	})
 	w.commit()
 	w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")
 	w.helper(codeDifference, w.manifest(), "sync", "--manifest=-", "--check")
-	w.expectAll("prod", "1.1.0")
+	w.evaluate()
+	w.expectSame("gadget", "1.1.0", w.facts().Decision(gadgetRange))
 }
 
 func TestRecordedVersionThatCannotBeFetchedHasNoSubstitute(t *testing.T) {
@@ -98,13 +99,13 @@ func TestRecordedVersionThatCannotBeFetchedHasNoSubstitute(t *testing.T) {
 	w.expectSame("changes", "", w.git("diff"))
 }
 
-func TestFirstLockWithARecord(t *testing.T) {
+func TestLostRecordIsWrittenAgain(t *testing.T) {
 	w, _ := newRecordTeam(t)
 	locked := w.stored()
 	w.dropRecord()
 	w.commit()
 	w.reg.Reset()
-	w.gate(0)
+	w.gate(codeDifference)
 	w.expectChanges(w.lock(0, "--json"))
 	w.expectSame("requests", 0, len(w.reg.Requests()))
 	w.expectSame("files", locked, w.stored())
@@ -114,12 +115,12 @@ func TestFirstLockWithARecord(t *testing.T) {
 func TestCheckOfAnEditedRecord(t *testing.T) {
 	w, _ := newRecordTeam(t)
 	locked := w.read("providers.json")
-	w.write("providers.json", strings.Replace(locked, "[", `[{"locked": "resolve/`+sourceNamed("gadget")+`/~> 1.0", "version": "1.0.0"},`, 1))
+	w.write("providers.json", strings.Replace(locked, "[", `[{"locked": "resolve/`+sourceNamed("gizmo")+`/~> 1.0", "version": "1.0.0"},`, 1))
 	w.gate(0) // nothing uses that element
 	w.lock(0)
 	w.expectSame("the file after a lock", locked, w.read("providers.json"))
 
-	w.replace("providers.json", "widget/~> 1.0", "widget/>= 1.0")
+	w.replace("providers.json", "gadget/~> 1.0", "gadget/>= 1.0")
 	w.gate(codeDifference) // the entry's version is not recorded
 	w.expectChanges(w.lock(0, "--json"))
 	w.expectSame("the file after a lock", locked, w.read("providers.json"))
@@ -146,30 +147,41 @@ func TestRecordedCommitDoesNotUnlockAnArchive(t *testing.T) {
 func TestUpgradeInTheEarlierFormatIsOffered(t *testing.T) {
 	w, _ := newRecordTeam(t)
 	recorded := w.read("providers.json")
-	w.upgrade("widget", "--root=//dev", "--root=//prod")
+	w.upgrade("gadget")
 	w.write("providers.json", recorded)
 	w.commit()
 
 	checked, locked := w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD"), w.lock(0)
-	want := [][]string{{"--upgrade=" + sourceNamed("widget") + ":1.3.0", "--root=//dev", "--root=//prod"}}
+	want := [][]string{{"--upgrade=" + sourceNamed("gadget") + ":1.3.0"}}
 	for _, report := range []string{checked, locked} {
 		w.expectSame("offered upgrades", want, offeredUpgrades(report))
 		w.expectMentions(report, map[string]int{"has 1.3.0": 1, "has 1.1.0": 1})
 	}
 	w.expectMentions(checked, map[string]int{"--upgrade commands": 1})
-	w.expectAll("prod", "1.1.0")
+	w.expectSame("record", fact.Record{gadgetRange: "1.1.0"}, w.decisions())
 
 	w.expectSame("offers of the upgrade", 0, len(offeredUpgrades(w.lock(0, want[0]...))))
+	w.expectSame("record", fact.Record{gadgetRange: "1.3.0"}, w.decisions())
+	w.expectChanges(w.gate(0, "--json"), "MODULE.bazel 1.1.0 1.3.0 upgrade")
+}
+
+func TestRestoredProvidersFileUndoesNoUpgrade(t *testing.T) {
+	w, _ := newRecordTeam(t)
+	recorded := w.read("providers.json")
+	w.upgrade("widget", "--root=//dev", "--root=//prod")
+	w.write("providers.json", recorded)
+	w.commit()
+	w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")
+	w.expectChanges(w.relock("--json"))
 	w.expect("prod", "net:1.1.0 net.subnet:1.1.0 widget:1.3.0")
 	w.expectAll("behind", "1.0.0")
 	w.expectAll("ahead", "1.2.0")
-	w.gate(0)
 }
 
 func TestUpgradeInTheEarlierFormatIsOfferedBesideAForgottenLock(t *testing.T) {
 	w, _ := newRecordTeam(t)
 	recorded := w.read("providers.json")
-	w.upgrade("widget", "--root=//dev", "--root=//prod")
+	w.upgrade("gadget")
 	w.write("providers.json", recorded)
 	w.root("new", "widget", "~> 1.0")
 	w.commit()
@@ -184,13 +196,14 @@ func TestMergeKeepsAnUpgradeInTheEarlierFormat(t *testing.T) {
 	w.dropRecord()
 	w.commit()
 	w.diverge(func() { w.lock(0) }, func() {
-		w.lock(0, "--upgrade", "--root=//dev", "--root=//prod")
+		w.upgrade("gadget")
 		w.dropRecord()
 	})
 	w.git("merge", "main")
 	w.lockWithoutRecording(codeDifference, "--check", fromMain)
 	w.relock()
-	w.expectAll("prod", "1.3.0")
+	w.expectSame("record", fact.Record{gadgetRange: "1.3.0"}, w.decisions())
+	w.expectAll("prod", "1.1.0")
 	w.expectAll("behind", "1.0.0")
 	w.expectAll("ahead", "1.2.0")
 }
@@ -223,21 +236,6 @@ func TestLockTargetWithoutRequirementsRejectsAnInvalidRecord(t *testing.T) {
 	w.helper(codeInput, manifest, "lock", "--manifest=-", "--upgrade")
 }
 
-func TestUpgradesDoNotUseUpTheHistoryOfAReturningRequirement(t *testing.T) {
-	w, _ := newRecordTeam(t)
-	w.root("behind", "widget", "~> 1.0")
-	w.lock(0)
-	w.commit()
-	for i := range 22 {
-		old, now := []string{"1.1.0", "1.3.0"}[i%2], []string{"1.3.0", "1.1.0"}[i%2]
-		w.replace("providers.json", "widget/~> 1.0\",\n    \"version\": \""+old, "widget/~> 1.0\",\n    \"version\": \""+now)
-		w.git("commit", "-am", "a")
-	}
-	w.root("behind", "widget", "~> 1.0", "net", "~> 1.0")
-	w.lock(0)
-	w.expectAll("behind", "1.0.0")
-}
-
 func TestLostLockfileChangesNoCommit(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
@@ -258,10 +256,9 @@ func TestLostLockfileChangesNoCommit(t *testing.T) {
 	}
 }
 
-func TestUpgradeOfABranchInTheEarlierFormatIsOffered(t *testing.T) {
+func TestRestoredProvidersFileChangesNoCommit(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
-	old := w.locked().Commit
 	tried := w.advance("tried")
 	w.advance("own")
 	w.lock(0, "--upgrade="+w.source, "--root=//dev")
@@ -271,11 +268,8 @@ func TestUpgradeOfABranchInTheEarlierFormatIsOffered(t *testing.T) {
 	w.commit()
 	w.advance("newest")
 
-	want := [][]string{{"--upgrade=" + w.source + ":" + tried, "--root=//prod"}}
-	w.expectSame("offers of the check", want, offeredUpgrades(w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")))
-	w.expectSame("offers of the lock target", want, offeredUpgrades(w.lock(0)))
-	w.expectSame("shared commit", old, w.locked().Commit)
-	w.lock(0, want[0]...)
+	w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")
+	w.relock()
 	w.expectServed("prod", "tried")
 	w.expectServed("dev", "own")
 }

@@ -2,60 +2,33 @@ package main
 
 import (
 	"net/http"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
 func TestCheckNamesNoVersionThatLockingWillNotSelect(t *testing.T) {
-	w := newRestoringTeam(t)
-	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added\n": 2, "1.0.0": 0})
-	w.expectMentions(w.lock(codeDifference, "--check", "--json"), map[string]int{`"new": "1.0.0"`: 0})
-
-	w.move("dev", "qa") // the history has nothing about this directory
-	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added 1.0.0": 2})
-
-	w.move("qa", "dev")
+	w := newRestoringTeam(t, "dev/net.tf")
 	w.commit()
 	w.clone("--depth=1")
-	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added\n": 2, "1.0.0": 0})
+	w.expectMentions(w.lock(codeDifference, "--check", "--json"), map[string]int{`"new": "1.1.0"`: 1, `"new": "1.0.0"`: 0})
 }
 
-// Reading the versions of a commit starts with a list of its files.
-func TestOnlyTheCommitThatListsADirectoryIsRead(t *testing.T) {
-	w := newRestoringTeam(t)
-	w.move("dev", "qa")
-	countCommits := func() int {
-		trace := filepath.Join(w.TempDir(), "trace")
-		w.helperEnv = []string{"GIT_TRACE=" + trace}
-		w.lock(0)
-		listings := regexp.MustCompile(`(ls|diff)-tree -r .*(\^|` + w.git("rev-parse", "HEAD^") + `)`)
-		return len(listings.FindAllString(fsutil.Load(trace), -1))
-	}
-	w.expectSame("commits for a new directory", 0, countCommits())
-	w.git("checkout", "HEAD^", "--", "dev")
-	w.expectSame("commits for a restored directory", 1, countCommits())
-}
-
-func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
+func TestRootModuleThatBecomesAUnitTakesItsFileAlong(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ unit, module, backend string }{
-		"same name":               {"live/dev", "modules/app", ""},
-		"other name":              {"stacks/trial", "modules/app", ""},
-		"the module has the name": {"stacks/trial", "modules/dev", ""},
-		"both have the name, and it has a backend block": {"live/dev", "modules/dev", localBackend},
+		"shared module":               {"stacks/trial", "modules/dev", ""},
+		"module with a backend block": {"live/dev", "modules/dev", localBackend},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newAheadTeam(t)
-			w.remove("dev")
+			w.git("rm", "dev/*.tf")
 			w.write(c.module+"/main.tf", needs("widget", "~> 1.0", "net", "~> 1.0")+c.backend)
 			w.write(c.unit+"/terragrunt.hcl", deploys("../../"+c.module))
-			offer := regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput))
-			w.expectSame("offer", "--moved=dev="+c.unit, offer)
-			w.expectMentions(w.relock(offer), map[string]int{c.unit + ": " + sourceNamed("net") + ": added 1.0.0": 0})
+			w.expectMentions(w.lock(codeInput), map[string]int{versionsOfDir("dev"): 1})
+			w.move(versionsOfDir("dev"), versionsOfDir(c.unit))
+			w.expectMentions(w.relock(), map[string]int{c.unit + ": " + sourceNamed("net") + ": added 1.0.0": 0})
 			w.gate(0)
 			w.expectUnit(c.unit, "~> 1.0", "1.1.0")
 			if tree := w.lock(0, "--tree", "--root=//"+c.unit); strings.Contains(tree, "1.0.0") || strings.Count(tree, "1.1.0") < 2 {
@@ -69,7 +42,7 @@ func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
 func TestPinOfAMovedLibraryIsNotOfferedToARootModule(t *testing.T) {
 	w := newSharingTeam(t)
 	w.lockAndCommit("--upgrade="+sourceNamed("net")+":1.1.0", "--root=//library")
-	w.expectMentions(w.read("providers.json"), map[string]int{"pin of library": 1})
+	w.expectSame("role of the library", tfversions.SharedModule, w.recordOf("library").Role)
 	w.move("library", "modules/library")
 	w.replace("dev/main.tf", "../library", "../modules/library")
 	w.replace("prod/main.tf", "../library", "../modules/library")
@@ -82,19 +55,16 @@ func TestPinOfAMovedLibraryIsNotOfferedToARootModule(t *testing.T) {
 
 func TestRenamedUnitIsNotOfferedAnotherVersion(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		isRenamed bool
-		flags     []string
-		mentions  int
-	}{"renamed": {true, nil, 0}, "copied": {false, nil, 1}, "replaced": {true, []string{"--deleted=prod"}, 1}} {
+	for name, mentions := range map[string]int{"renamed": 0, "new": 1} {
 		t.Run(name, func(t *testing.T) {
 			w := newTrialTeam(t, "terragrunt.hcl", deploys("../library"))
 			w.lockAndCommit("--upgrade", "--root=//dev")
-			w.write("live/terragrunt.hcl", w.read("prod/terragrunt.hcl"))
-			if c.isRenamed {
-				w.remove("prod")
+			if name == "renamed" {
+				w.move("prod", "live")
+			} else {
+				w.write("live/terragrunt.hcl", w.read("prod/terragrunt.hcl"))
 			}
-			w.expectMentions(w.relock(c.flags...), map[string]int{"had no locked version": c.mentions, "widget:1.1.0": c.mentions})
+			w.expectMentions(w.relock(), map[string]int{"had no locked version": mentions, "widget:1.1.0": mentions})
 			w.expectUnit("live", "~> 1.0", "1.0.0")
 			w.expectUnit("dev", "~> 1.0", "1.1.0")
 		})
@@ -139,7 +109,6 @@ func TestSplitAndMergeOfRootModules(t *testing.T) {
 	w.expectWidgetAndNet("prod", "1.0.0")
 }
 
-// If the emptied directory were gone, the check could not tell whether the destination has called it, and so has had the shared version.
 func TestMergeOfARootModuleThatIsBehind(t *testing.T) {
 	w := newAheadTeam(t)
 	w.write("core/main.tf", localBackend)

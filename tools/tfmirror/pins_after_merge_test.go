@@ -2,12 +2,11 @@ package main
 
 import "testing"
 
-// The merge gives a new directory the provider that the other side has upgraded. A module's next release then changes its constraint to
-// that of a directory which is behind.
+// A new directory does not get the provider that the other side has upgraded, even if a module's next release changes its constraint.
 func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
 	t.Parallel()
-	for name, flag := range map[string]string{"everything": "--upgrade", "the module": "--upgrade=" + sourceNamed("net")} {
-		t.Run(name, func(t *testing.T) {
+	for flag, want := range map[string]string{"--upgrade": "1.1.0", "--upgrade=" + sourceNamed("net"): "1.0.0"} {
+		t.Run(want, func(t *testing.T) {
 			w := newTeam(t)
 			w.write("BUILD.bazel", patternRule)
 			w.publish("widget", "1.0.0")
@@ -23,11 +22,11 @@ func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
 			})
 			w.git("merge", "main")
 			w.lock(0, "--check")
-			w.expect("new", "net:1.0.0 widget:1.1.0")
+			w.expect("new", "net:1.0.0 widget:1.0.0")
 
 			w.publish("net", "1.1.0", needs("widget", "< 8.0"))
 			w.relock(flag)
-			w.expect("new", "net:1.1.0 widget:1.1.0")
+			w.expect("new", "net:1.1.0 widget:"+want)
 		})
 	}
 }

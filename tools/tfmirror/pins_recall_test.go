@@ -98,12 +98,12 @@ func TestUpgradePassesOverAnAbsentRule(t *testing.T) {
 	w.expect("stacks/app:prod", "widget:1.2.0")
 }
 
-// The sync in between has dropped the entries, so only the last commit tells which version each root had.
+// The sync in between has dropped the roots, and their rules do not return. Only the versions file tells which version each had.
 func TestRemovedDirectoryReturnsWithItsVersions(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ excluded, ofProd string }{
-		"as it was":              {"0.9.0", "1.0.0, formerly "},
-		"its version is refused": {"1.0.0", "1.1.0, formerly 1.0.0"},
+		"as it was":              {"0.9.0", "1.0.0"},
+		"its version is refused": {"1.0.0", "1.1.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newStack(t, "dev")
@@ -114,11 +114,8 @@ func TestRemovedDirectoryReturnsWithItsVersions(t *testing.T) {
 			w.sync(0)
 			w.exclude(c.excluded)
 			w.git("checkout", "--", "stacks/app", ":!"+appBuildFile)
-			announced := map[string]string{}
-			for _, first := range w.syncReport(0).FirstPins {
-				announced[first.Root] = first.Version + ", formerly " + first.Former
-			}
-			w.expectSame("prod", c.ofProd, announced["//stacks/app:prod"])
+			w.sync(0)
+			w.expect("stacks/app:prod", "widget:"+c.ofProd)
 			w.expect("stacks/app:dev", "widget:1.1.0")
 		})
 	}
