@@ -68,7 +68,10 @@ func (w writer) record(r *Record) {
 
 func (w writer) blocks(all Blocks, id string) {
 	for _, b := range all {
-		label, ref := cutRef(strings.TrimPrefix(b.Source, w.tool.DefaultHost()+"/"))
+		label, ref := cutRef(b.Source)
+		if len(all.Of(fact.Counterpart(b.Source, w.tool))) == 0 { // otherwise a switch of tools would give both the same source
+			label = strings.TrimPrefix(label, w.tool.DefaultHost()+"/")
+		}
 		heading := "module " + quote(label)
 		if b.Kind == fact.OfProvider {
 			heading = "provider " + quote(label)

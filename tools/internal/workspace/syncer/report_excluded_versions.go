@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -14,7 +15,13 @@ import (
 
 // reviewExcluded compares exclude_versions with a verified choice.
 func reviewExcluded(ctx context.Context, g gathered, c choice, catalog *pin.Catalog) (errors, warnings []string) {
-	errors, warnings = c.plan.Checks.ReviewExcluded(c.Mirror, c.kept, c.manifest, catalog.Facts)
+	manifest := c.manifest
+	if len(c.Packages) > 0 && len(c.plan.Excluded) > 0 && !c.lacksDirectories() { // a check keeps the unused lines, which nothing can run
+		used := c.file
+		used.Packages = slices.DeleteFunc(slices.Clone(c.Packages), func(p mirrorjson.Package) bool { return c.WantedBy[p] == nil })
+		manifest = withGathered(c.plan.Manifest, used, c.WantedBy)
+	}
+	errors, warnings = c.plan.Checks.ReviewExcluded(c.Mirror, c.kept, manifest, catalog.Facts)
 	if added := newExclusions(ctx, g, c.plan.Excluded); len(added) > 0 {
 		committed, _ := g.Lock.Committed() // verifying reports an error
 		warnings = append(warnings, c.plan.Checks.IdleExclusions(added, committed)...)
