@@ -29,8 +29,9 @@ func TestPublicAPIOfLists(t *testing.T) {
 		w.write(dir+"/versions.tf", needs("widget", "~> 1.0"))
 	}
 	same("changed", []string{
-		"BUILD.bazel", "MODULE.bazel.lock", "deleted/BUILD.bazel", "lib/a/BUILD.bazel", "lib/b/BUILD.bazel", "library/BUILD.bazel",
-		"prod/BUILD.bazel", "providers.json", "tf_inventory.json",
+		"BUILD.bazel", "MODULE.bazel.lock", "deleted/BUILD.bazel", "deleted/locked.tfversions", "lib/a/BUILD.bazel", "lib/a/locked.tfversions",
+		"lib/b/BUILD.bazel", "lib/b/locked.tfversions", "library/BUILD.bazel", "locked.tfversions", "prod/BUILD.bazel", "prod/locked.tfversions",
+		"providers.json", "tf_inventory.json",
 	}, w.syncReport(0).Changed)
 	w.commit()
 
@@ -52,8 +53,6 @@ func TestPublicAPIOfLists(t *testing.T) {
 	w.move("lib", "modules")
 	w.remove("deleted")
 	w.write("added/versions.tf", needs("widget", "~> 1.0"))
-	same("moved", []syncer.Move{
-		{From: "lib/a", To: "modules/a"}, {From: "lib/b", To: "modules/b"}, {From: "library", To: "common"}, {From: "prod", To: "live"},
-	}, w.syncReport(0).Moved)
+	same("moved", []syncer.Move{{From: "prod", To: "live"}}, w.syncReport(0).Moved) // only the inventory's roots
 	same("moved in the next run", []syncer.Move{}, w.syncReport(0).Moved)
 }

@@ -1,9 +1,6 @@
 package main
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 const bareRule = `load("@rules_tf_mirror//tf:defs.bzl", "tf_providers_lock")
 
@@ -21,9 +18,7 @@ func TestSyncReadsABareLockTargetAsAPattern(t *testing.T) {
 	if text := w.read("BUILD.bazel"); text != bareRule {
 		t.Errorf("sync has edited the lock target:\n%s", text)
 	}
-	if text := w.read("providers.json"); !strings.Contains(text, "unit/terragrunt.hcl") {
-		t.Errorf("the unit is not locked:\n%s", text)
-	}
+	w.expectInIndex("unit", "2.0.0")
 	w.write("BUILD.bazel", patternRule) // as the macro expands it
 	w.lock(0, "--check")
 }

@@ -24,7 +24,7 @@ func (w *team) checkWithBuiltHelper(home string, variables ...string) (code int,
 	temporary := w.TempDir()
 	args := w.lockCommand("--check", "--base=refs/tags/base", "--lockfile", w.path(bazelLock), "--extension", teamExtension)
 	cmd := exec.CommandContext(w.Context(), testtools.Helper(w), args...)
-	cmd.Stdin = bytes.NewReader(fact.Encode(w.evaluate()))
+	cmd.Stdin = bytes.NewReader(fact.Encode(w.withTwoReleases()))
 	cmd.Env = append(isolate.Environ(home, w.reg.Env()...), append(variables, "TMPDIR="+temporary)...)
 	out, _ := cmd.CombinedOutput() // the exit code is returned
 	left, err := os.ReadDir(temporary)
@@ -37,7 +37,7 @@ func TestCopyOfTheBaseRunsNoFilterOrHook(t *testing.T) {
 	w, home := newPatternTeam(t), t.TempDir()
 	w.write(".gitattributes", "secret filter=crypt\n")
 	w.write("secret", "encrypted")
-	w.addUnreportedCall("prod")
+	w.promoteProd()
 	for _, name := range []string{"smudge", "clean", "post-index-change", "post-checkout", "reference-transaction"} {
 		w.must(os.WriteFile(filepath.Join(home, name), []byte("#!/bin/sh\necho $0 >>\"$HOME/log\"\n"), 0o755))
 	}
@@ -45,7 +45,7 @@ func TestCopyOfTheBaseRunsNoFilterOrHook(t *testing.T) {
 	w.write(".git/global", settings)
 	w.write(".git/config", w.read(".git/config")+settings)
 	code, output := w.checkWithBuiltHelper(home, "GIT_CONFIG_GLOBAL="+w.path(".git/global"))
-	w.expectMentions(output, map[string]int{"prod" + addedSubnet: 1})
+	w.expectMentions(output, map[string]int{"prod: terraform: 1.15.8 → 1.16.0": 1})
 	w.expectSame("exit code", 0, code)
 	w.expectSame("filters and hooks", "", fsutil.Load(filepath.Join(home, "log")))
 }
@@ -53,7 +53,7 @@ func TestCopyOfTheBaseRunsNoFilterOrHook(t *testing.T) {
 // The signal comes while the copy is being read. A child of git then keeps the check busy for as long as the helper lives.
 func TestInterruptedCheckDeletesTheCopyOfTheBase(t *testing.T) {
 	w, home := newPatternTeam(t), t.TempDir()
-	w.addUnreportedCall("prod")
+	w.promoteProd()
 	const script = `#!/bin/sh
 case "$*" in *tfmirror-base-*ls-files*)
   ls -ld "$2" >"$HOME/copy"

@@ -53,7 +53,8 @@ func TestHiddenDirectories(t *testing.T) {
 			w.sync(0)
 			w.settled()
 			w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/2.0.0")
-			w.expectSame("changes in the hidden tree", "", w.git("status", "--short", "infra"))
+			w.expectSame("changes in the hidden tree", "?? infra/prod/locked.tfversions\n?? infra/unit/locked.tfversions",
+				w.git("status", "--short", "infra"))
 
 			w.root("infra/scratch", "unpublished", "1.0.0")
 			w.expectMentions(w.lock(0, "--check"), map[string]int{"infra/scratch": 1, "git add": 1})
@@ -77,7 +78,7 @@ func TestHiddenToolDirectoriesCauseNoWarning(t *testing.T) {
 	w.write("live/terragrunt.stack.hcl", "unit \"app\" {\n  source = \"../template\"\n  path   = \"app\"\n}\n")
 	w.write("live/.terragrunt-stack/app/terragrunt.hcl", "")
 	w.expectMentions(w.relock(), map[string]int{"copy": 0, "REPO.bazel": 0})
-	w.expectSame("whether the stack's unit is locked", true, strings.Contains(w.read("providers.json"), ".terragrunt-stack/app"))
+	w.expectSame("whether the stack's unit is locked", true, w.recordOf("live/.terragrunt-stack/app") != nil)
 }
 
 // newSubmoduleTeam has the submodule theirs, with a module at its top and in lib, and an example with a lock file and a unit.

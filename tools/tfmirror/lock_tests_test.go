@@ -39,8 +39,8 @@ func TestModulesOfOtherTestDirectoriesAreLocked(t *testing.T) {
 			w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/2.0.0")
 			w.commit()
 
-			w.remove(test)
-			w.relock()
+			w.remove("prod/" + dir)
+			w.relock("--prune")
 			w.expectMirror("widget/2.0.0")
 			w.expectSame("providers.json", before["providers.json"], w.read("providers.json"))
 		})
@@ -58,13 +58,12 @@ func TestOtherTestDirectoryIsUpgradedAndSynced(t *testing.T) {
 	w.commit()
 	w.publish("net", "1.1.0")
 	w.relock("--upgrade", "--root=//dev/...")
-	// TestPinOfOtherTestDirectory in package served reads this pin.
-	w.expectMentions(w.read("providers.json"), map[string]int{"pin of dev/tests/unit: module.test.tests.unit.main.setup": 1})
+	w.expectSame("the versions of the tests", []string{"1.1.0"}, w.recordOf("dev/tests/unit").All().Versions())
 	w.sync(0)
 	w.settled()
 	w.expectOnlyVersion("dev/tests/unit", "net", "1.1.0")
 	w.expectOnlyVersion("prod", "net", "1.0.0")
-	w.expectSame("new files among the tests", "", w.git("status", "--short", "dev/tests"))
+	w.expectSame("changes among the tests", " M dev/tests/unit/locked.tfversions", w.git("status", "--short", "dev/tests"))
 }
 
 func TestTestsThatAreNotLocked(t *testing.T) {
@@ -78,7 +77,7 @@ func TestTestsThatAreNotLocked(t *testing.T) {
 	w.write("prod/tests/template/main.tftest.hcl", "{{ no HCL }}")
 	w.write("prod/tests/unit/main.tftest.hcl", "provider \"alias\" {}\nrun \"plan\" {}\n")
 	w.relock()
-	w.expectMentions(w.read("providers.json"), map[string]int{"tests": 0})
+	w.expectSame("versions files", prodVersions, w.git("ls-files", "--others", "*.tfversions"))
 }
 
 func TestStacksCauseAWarning(t *testing.T) {

@@ -1,0 +1,152 @@
+package main
+
+import (
+	"encoding/json"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+const prodVersions = "prod/" + tfversions.FileName
+
+// expectNothingWritten runs the lock target, which has to fail and to name a text.
+func (w *team) expectNothingWritten(text string, args ...string) {
+	w.Helper()
+	state := func() string {
+		return w.git("status", "--porcelain", "--ignored", "--untracked-files=all") + w.git("diff")
+	}
+	before := state()
+	w.expectMentions(w.lock(codeInput, args...), map[string]int{text: 1})
+	w.expectSame("the files", before, state())
+}
+
+func TestIgnoredVersionsFileIsNotWritten(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 1.0")
+	w.write(".gitignore", "*.tfv*\n")
+	w.commit()
+	const cure = "!" + tfversions.FileName
+	w.expectNothingWritten(cure)
+
+	w.write(".gitignore", w.read(".gitignore")+cure+"\n")
+	w.relock()
+	w.commit()
+	w.expectSame("tracked", prodVersions, w.git("ls-files", prodVersions))
+
+	w.write(".gitignore", "*.tfv*\n") // Git still commits the changes of a tracked file
+	w.publish("widget", "1.1.0")
+	w.relock("--upgrade")
+	w.expect("prod", "widget:1.1.0")
+}
+
+func TestVersionsFileWithoutConfiguration(t *testing.T) {
+	w := newTrialTeam(t, "main.tf", needs("widget", "~> 1.0")+localBackend)
+	w.upgrade("widget", "--root=//prod")
+	w.commit()
+	w.move("prod/main.tf", "live/main.tf")
+	w.expectNothingWritten(prodVersions)
+	w.expectNothingWritten(prodVersions, "--check")
+
+	w.move(prodVersions, "live/"+tfversions.FileName)
+	w.gate(0)
+	w.expect("live", "widget:1.1.0")
+	w.commit()
+
+	w.remove("live/main.tf")
+	w.expectNothingWritten("live/" + tfversions.FileName)
+	w.remove("live")
+	w.relock()
+	w.expect("dev", "widget:1.0.0")
+}
+
+func TestRootThatReadsItsDirectoryGetsASection(t *testing.T) {
+	t.Parallel()
+	for name, text := range map[string]string{
+		"archive": "data \"archive_file\" \"a\" {\n  provider   = widget\n  source_dir = path.module\n}\n",
+		"hash":    "output \"hash\" {\n  value = sha1(join(\"\", [for f in fileset(path.module, \"**\") : filesha1(f)]))\n}\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.root("dev", "widget", "~> 1.0")
+			w.root("prod", "widget", "~> 1.0")
+			w.write("prod/read.tf", text)
+			w.relock()
+			w.publish("widget", "1.1.0")
+			w.upgrade("widget", "--root=//prod")
+			w.commit()
+			w.expectSame("the files of prod", "prod/main.tf\nprod/read.tf", w.git("ls-files", "prod"))
+			w.expectSame("the role of prod", tfversions.Directory, w.recordOf("prod").Role)
+			w.expectSame("the role of dev", tfversions.InOwnFile, w.recordOf("dev").Role)
+			w.expect("prod", "widget:1.1.0")
+
+			w.git("mv", "prod", "live") // the section stays behind
+			w.expectNothingWritten("--moved=prod=live")
+			w.relock("--moved=prod=live")
+			w.gate(0)
+			w.expect("live", "widget:1.1.0")
+			w.expect("dev", "widget:1.0.0")
+			w.expectSame("live has a file", false, fsutil.Exists(w.path("live/"+tfversions.FileName)))
+		})
+	}
+}
+
+func TestNamedVersionOfAModuleThatWasNeverLocked(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("dev", "widget", "~> 1.0")
+	w.relock()
+	w.commit()
+	w.publish("net", "1.0.0")
+	w.publish("net", "1.1.0")
+	w.root("prod", "net", "~> 1.0")
+	w.upgrade("net:1.0.0", "--root=//prod")
+	w.gate(0)
+	w.expect("prod", "net:1.0.0")
+	w.expect("dev", "widget:1.0.0")
+}
+
+func TestUntrackedDirectoryIsLockedAlongWithAnUpgrade(t *testing.T) {
+	t.Parallel()
+	for name, text := range map[string]string{
+		"another version":           needs("widget", "0.9.0", "net", "1.0.0"),
+		"other sources":             needs("gadget", "~> 1.0", "subnet", "~> 1.0"),
+		"a shared module":           callLibrary,
+		"a shared module of itself": "module \"own\" {\n  source = \"./own\"\n}\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTrialTeam(t, "main.tf", callLibrary+localBackend)
+			w.commit()
+			w.git("tag", "base")
+			w.publish("gadget", "1.0.0")
+			w.publish("subnet", "1.0.0")
+			w.publish("widget", "0.9.0")
+			w.write("scratch/main.tf", text+localBackend)
+			if name == "a shared module of itself" {
+				w.write("scratch/own/main.tf", needs("gadget", "~> 1.0"))
+			}
+			w.relock("--upgrade", "--root=//dev", "--root=//scratch")
+			w.git("commit", "-am", "a")
+			w.remove("scratch") // as CI gets it
+			w.passesGate()
+			w.lock(0, "--check")
+			w.expect("dev", "library.net:1.1.0 widget:1.1.0")
+			w.expect("prod", "library.net:1.0.0 widget:1.0.0")
+		})
+	}
+}
+
+func TestPromotionDoesNotWarnOfAProviderThatOnlyProdHas(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("gadget", "1.0.0")
+	w.root("dev/app", "widget", "~> 1.0")
+	w.root("prod/app", "widget", "~> 1.0", "gadget", "~> 1.0")
+	w.lock(0)
+	w.publish("widget", "1.1.0")
+	w.lock(0, "--upgrade", "--root=//dev/...")
+	w.commit()
+	var report syncer.LockJSON
+	w.must(json.Unmarshal([]byte(w.promote(promotion("--upgrade")...)), &report))
+	w.expectSame("warnings", []string{}, report.Warnings)
+	w.expect("prod/app", "gadget:1.0.0 widget:1.1.0")
+}
