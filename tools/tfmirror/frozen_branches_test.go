@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"encoding/json"
 	"maps"
 	"regexp"
 	"strings"
@@ -45,7 +47,8 @@ func (w *catalogTeam) expectStacksOfSample() {
 		for _, unit := range []string{"db", "env/.terragrunt-stack/net"} {
 			dir := stack + "/.terragrunt-stack/" + unit
 			need := former.Need{Requirement: pin.Requirement{Kind: pin.Module, Source: catalogBranch}, Homes: []string{dir}, WithUnit: true}
-			w.expectSame("commit of "+dir, []string{w.released[version]}, w.recordInRun(dir, need).All().Of(catalogBranch).Versions())
+			own := cmp.Or(w.recordInRun(dir, need).All().Of(catalogBranch).Versions()...) // only a pin has one in the former format
+			w.expectSame("commit of "+dir, w.released[version], cmp.Or(own, w.facts().Decision(fact.ModulePackageKey(catalogBranch))))
 			w.expectUnit(dir, version, version)
 		}
 	}
@@ -99,7 +102,11 @@ func TestFrozenRecordAndStacks(t *testing.T) {
 	w.expectSame("requests", 0, len(w.reg.Requests()))
 	delete(facts, "stack/"+devStack)
 	delete(facts, "stack/"+prodStack)
-	w.expectSame("only the stacks' facts have gone", true, maps.EqualFunc(facts, w.facts(), fact.Same))
+	converted := w.facts()
+	isSelection := func(key string, _ json.RawMessage) bool { return fact.ParseKey(key).Topic == fact.SelectionTopic }
+	maps.DeleteFunc(facts, isSelection)
+	maps.DeleteFunc(converted, isSelection)
+	w.expectSame("only the facts of stacks and ranges have gone", true, maps.EqualFunc(facts, converted, fact.Same))
 	expectVersions()
 	w.commit()
 	w.expectNothingToLock()

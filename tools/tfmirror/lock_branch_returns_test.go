@@ -71,7 +71,7 @@ func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {
 	w.callRef("prod", "work")
 	w.lock(0)
 	w.callRef("prod", "main")
-	w.expectMentions(w.gate(codeDifference), map[string]int{"work → main\n": 1})
+	w.expectMentions(w.gate(codeDifference), map[string]int{"work → main": 1})
 	offered := w.offeredFlags(w.lock(0))
 	w.expectCommits("dev:old prod:untried")
 	w.lock(0, offered...)

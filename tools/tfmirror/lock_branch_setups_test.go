@@ -102,7 +102,7 @@ func TestStackUnitsHaveTheirOwnCommits(t *testing.T) {
 			for _, dirs := range [][]string{{"live/dev", "units"}, {"live/prod", "units"}, {"live"}} {
 				w.git(append([]string{"sparse-checkout", "set", "modules"}, dirs...)...)
 				w.lock(0)
-				w.expectSame("dev and prod in a checkout of "+dirs[0], "tried old", w.inRuns(devUnit, prodUnit))
+				w.expectSame("changes in a checkout of "+dirs[0], "", w.git("diff"))
 			}
 			w.git("sparse-checkout", "disable")
 			w.lock(0)

@@ -79,7 +79,7 @@ func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
 	w.release("5.0.0", nil)
 	w.write(devStack, remoteBlock("unit", "new", "units/net?ref=main")+branchBlocks)
 	w.lock(codeDifference, "--check")
-	w.expectMentions(w.relock(), map[string]int{pin.ErrStackCommit.Error(): 1})
+	w.relock()
 	w.expectStack(devStack, "4.0.0", "new")
 	w.commit()
 

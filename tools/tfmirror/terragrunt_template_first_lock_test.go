@@ -156,8 +156,8 @@ func TestNewUnitIsMarkedIfItRunsUnlocked(t *testing.T) {
 	w.write("prod/ref.hcl", `locals { ref = "main" }`)
 	w.write("prod/copy/terragrunt.hcl", fromRoot)
 	w.relock()
-	w.expectOnCatalog(tip, "live/own", "prod/net")
-	w.expectOnCatalog(old, "live/dev", "live/typo", "live/default", "live/copy", "prod/copy")
+	w.expectOnCatalog(tip, "live/own", "live/typo", "prod/net")
+	w.expectOnCatalog(old, "live/dev", "live/default", "live/copy", "prod/copy")
 	w.gate(0)
 }
 

@@ -75,7 +75,7 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("silent", "dev", "--locked terraform apply saved") // before init replaces the files that it was made with
 	u.expect("warned", "dev", "terraform init")
 	u.expect("not planned", "dev", "terraform plan")
-	u.expect("refused", "dev", "--locked terraform plan")
+	u.expect("not planned", "dev", "--locked terraform plan")
 	u.expect("refused", "dev", "--locked terraform init")
 	u.expect("silent", "dev", "--locked terraform state list")
 	u.expect("silent", "prod", "--locked terraform init")
@@ -83,7 +83,7 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("warned", "excluded", "--locked terraform init")
 	bundle := t.TempDir() + "/bundle"
 	u.copy.passes(".", u.copy.exportCommand(bundle)...)
-	u.copy.stops(records.ErrUnrecorded, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
+	u.copy.stops(records.ErrSwitchedRef, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
 		bundle+"/with_mirror", "--locked", "terraform", "plan")
 
 	u.lock(0)
@@ -171,9 +171,9 @@ func TestSwitchInALocalModuleIsNotPlanned(t *testing.T) {
 		u.expect("not planned", dir, "terraform plan")
 	}
 	u.expect("silent", "inner", "terraform validate")
-	for _, dir := range []string{"new", "prod", "qa"} {
-		u.expect("silent", dir, "terraform init")
-		u.expect("silent", dir, "terraform plan")
+	for dir, want := range map[string]string{"new": "warned", "prod": "silent", "qa": "silent"} {
+		u.expect(want, dir, "terraform init")
+		u.expect(want, dir, "terraform plan")
 	}
 
 	u.remove("new")
@@ -208,7 +208,7 @@ func TestUnitReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("not planned", "dev", "terragrunt plan")
 	u.expect("not planned", "local", "terragrunt plan")
 	for _, dir := range units {
-		u.expect("refused", dir, "--locked terragrunt plan")
+		u.expect("not planned", dir, "--locked terragrunt plan")
 	}
 	u.expect("silent", "qa", "--locked terragrunt plan")
 	u.expect("silent", "dev", "--locked terragrunt output")

@@ -65,7 +65,7 @@ type Block struct {
 	Source string // with its host and without a subdirectory. That of a Git repository has its ref, but never a locked_commit
 	// Version is the commit if the source is a Git ref that may move. Any other module outside registries has none.
 	Version string
-	Calls   []string // the sites of its calls, as in config.RemoteCall; only if the directory has several versions of the source
+	Calls   []string // the sites of its calls, as in config.RemoteCall; see Normal
 	State   State
 
 	// Rival is never stored. If both sides of a conflict have changed the version, it is the other side's.
@@ -191,6 +191,7 @@ func (all Blocks) Versions() (versions []string) {
 }
 
 // Normal returns the blocks as they are stored: sorted, once for each version, and with calls only where they tell versions apart.
+// The refs of one Git repository count as its versions, but only one that may move names its calls.
 func (all Blocks) Normal() (normal Blocks) {
 	count := map[string]int{}
 	for _, b := range slices.SortedStableFunc(slices.Values(all), compareBlocks) {
@@ -201,14 +202,23 @@ func (all Blocks) Normal() (normal Blocks) {
 		}
 		b.Calls = slices.Clone(b.Calls)
 		normal = append(normal, b)
-		count[b.Source]++
+	}
+	counts := func(b Block) bool { return b.IsCurrent() || fact.IsRegistryModule(b.Source) }
+	for _, b := range normal.Where(counts) {
+		count[b.Repository()]++
 	}
 	for i, b := range normal {
-		if normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls))); count[b.Source] == 1 {
-			normal[i].Calls = nil
+		if normal[i].Calls = nil; count[b.Repository()] > 1 && counts(b) && b.Version != "" {
+			normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls)))
 		}
 	}
 	return normal
+}
+
+// Repository returns the source without its ref and other arguments.
+func (b Block) Repository() string {
+	repository, _, _ := strings.Cut(b.Source, "?")
+	return repository
 }
 
 // Equal reports whether two lists have the same blocks in the same order.

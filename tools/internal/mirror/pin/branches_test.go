@@ -37,10 +37,10 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.lock("--upgrade --root=//prod --like=//dev")
 			r.hasCommits("dev tried; qa old; prod tried")
 		},
-		"once all directories agree again, the former commit is unused": func(r *repository) {
+		"once all directories agree again, the former commit leaves": func(r *repository) {
 			r.lock("--upgrade --root=//... --like=//dev")
 			r.hasCommits("dev tried; qa tried; prod tried")
-			r.mirrors(mainBranch + " tried; " + mainBranch + " old unused")
+			r.mirrors(mainBranch + " tried")
 		},
 		"a promotion from several directories takes their oldest commit": func(r *repository) {
 			r.lock(upgradeMain + " --root=//qa")
@@ -83,7 +83,7 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.remove("prod")
 			r.lock("")
 			r.hasCommits("dev tried")
-			r.mirrors(mainBranch + " tried; " + mainBranch + " old unused")
+			r.mirrors(mainBranch + " tried")
 		},
 		"the callers of a library have their own commits, and the library has one of them": func(r *repository) {
 			r.library("library", mainBranch)

@@ -58,12 +58,15 @@ func (c Checks) UnclearMoves(yield func(*Target, error) bool) {
 // inPlaceOf returns the versions or commits that a new directory gets where it could have kept that of a block.
 func (c Checks) inPlaceOf(t *Target, b tfversions.Block) (versions []string) {
 	for _, use := range c.Versions[t].of(b.Source) {
-		if use.origin != LockFile && use.Allows(b.Version) {
+		isUpgraded := use.origin == Requested && compareVersions(use.Version, b.Version) > 0
+		if use.origin != LockFile && !isUpgraded && use.Allows(b.Version) {
 			versions = append(versions, only(use.Version)...)
 		}
 	}
+	isUpgraded := c.Upgrade.movesBranch(t, b.Source) && !c.Upgrade.promotes(b.Source) || c.Upgrade.replaces(Module, b.Source, c.Now.Tool)
+	followsStack := len(c.LockedStackOf(t, b.Source)) > 0
 	for _, call := range t.Config.Calls {
-		if branchOf(call.Source, c.Now.Tool) == b.Source {
+		if branchOf(call.Source, c.Now.Tool) == b.Source && !isUpgraded && !followsStack {
 			versions = append(versions, cmp.Or(c.commits[cmp.Or(call.Found, &config.Remote{}).Package], "another commit"))
 		}
 	}

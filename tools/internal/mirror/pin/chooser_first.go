@@ -108,6 +108,12 @@ func findUsage(in Input, l libraries) usage {
 	return u
 }
 
+// OldestInUse returns a function that gives the oldest version which the directories use for a constraint, or "".
+func OldestInUse(in Input) func(Requirement) string {
+	in.Targets = ownTargets(in)
+	return findUsage(in, findLibraries(in)).oldestFor
+}
+
 // oldestFor returns the oldest version that others use for a constraint, or else for a part of its conditions. It may be "".
 func (u usage) oldestFor(r Requirement) string {
 	alike := filter(u[r.Source], func(e Entry) bool { return r.includes(e.Constraint) && r.Allows(e.Version) })

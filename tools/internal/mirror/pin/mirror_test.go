@@ -76,12 +76,12 @@ func TestUnusedVersions(t *testing.T) {
 
 func TestUnusedCommits(t *testing.T) {
 	stories{
-		"a new directory does not get it, although it has the plain name": func(r *repository) {
+		"a new directory does not get it, and needs no plain name": func(r *repository) {
 			r.lock("--upgrade --root=//... --like=//dev")
 			r.root("new", mainBranch)
 			r.lock("")
 			r.hasCommits("new tried; prod tried")
-			r.mirrors(mainBranch + " old unused; " + mainBranch + " tried")
+			r.mirrors(mainBranch + " tried")
 		},
 		"it leaves if a merge gives its name to another commit": func(r *repository) {
 			r.merge(r.locks(upgradeMain+" --root=//qa"), r.locks("--upgrade"))

@@ -101,7 +101,7 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 	var lines []string
 	for _, c := range calls {
 		source := c.Source.Package
-		if !c.Source.LooksLikeBranch() || len(r.commitsOf(source)) == 0 || r.IsRecorded(c) {
+		if !c.Source.LooksLikeBranch() || len(r.commitsOf(source)) == 0 || r.IsRecorded(c) && !(plans && r.hasJoinedOwnBranch(c)) {
 			continue
 		}
 		isOpen := r.mirror.IsOnlyGathered(source, "") // a hand-written entry is for the calls that locking cannot read
@@ -127,6 +127,17 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 		return "", nil
 	}
 	return fmt.Sprintf("%s.\n%s\n%s", strings.Join(lines, ".\n"), HowToRecord(), AfterLocking()), nil
+}
+
+// hasJoinedOwnBranch reports whether a call has left another ref for a branch that other calls of its directory follow already.
+func (r *Reader) hasJoinedOwnBranch(c Call) bool {
+	record, _ := r.Of(c.Dir, c.Need())
+	omitsCall := func(b tfversions.Block) bool { return len(b.Calls) > 0 && !b.Names(c.Site) }
+	if !r.canAsk(c.Dir) || !slices.ContainsFunc(c.blocksIn(record), omitsCall) {
+		return false
+	}
+	f, _ := r.forecasts(c.Dir)
+	return slices.Contains(f.NeedsTip, c.Source.Package)
 }
 
 // hasSwitched reports whether the next lock would give an unrecorded call the tip. That is slow to ask, so the record is looked at first.

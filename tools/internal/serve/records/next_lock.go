@@ -26,6 +26,8 @@ type Forecast struct {
 	NeedsTip    []string           // the branches of which the directory would get the tip
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
+
+	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }
 
 // AfterLocking ends the advice on how to lock something. A command or a shell keeps the mirror with which it has started.
@@ -48,6 +50,7 @@ func (r *Reader) IsCovered(dir string) bool {
 // Question is about a requirement without a block.
 type Question struct {
 	Dir, Source string
+	Required    pin.Requirement                            // zero for a Git ref
 	Fitting     []string                                   // the allowed versions or commits in the mirror
 	Find        func(*tfversions.Record) tfversions.Blocks // returns the requirement's block
 }
@@ -80,6 +83,11 @@ func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 		return found[0].Version, nil, nil
 	}
 	used := f.InUse.Of(q.Source).Versions()
+	if f.OldestInUse != nil { // a newer version for the same constraint may be dev's trial
+		if oldest := f.OldestInUse(q.Required); slices.Contains(q.Fitting, oldest) {
+			return "", []string{oldest}, nil
+		}
+	}
 	if inUse = slices.DeleteFunc(slices.Clone(q.Fitting), func(v string) bool { return !slices.Contains(used, v) }); len(inUse) == 0 {
 		inUse = q.Fitting
 	}

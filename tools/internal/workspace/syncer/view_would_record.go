@@ -10,13 +10,15 @@ import (
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
-// Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only InUse.
+// Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only what is in use.
 type Forecast struct {
 	IsCovered   bool               // locking reads the directory, so its versions file counts
 	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
 	NeedsTip    []string           // the branches of which the directory would get the tip
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
+
+	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }
 
 // WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
@@ -35,6 +37,7 @@ func WouldRecord(ctx context.Context, o Options, dir string) (f Forecast, err er
 	for _, record := range g.input.Now.Book {
 		f.InUse = append(f.InUse, record.Parts().Where(tfversions.Block.IsCurrent)...)
 	}
+	f.OldestInUse = pin.OldestInUse(g.input)
 	isOfDir := func(t *pin.Target) bool { return t.IsRecorded() && t.LockDir() == dir }
 	if !slices.ContainsFunc(g.input.Targets, isOfDir) { // as in an excluded directory, which asks at every command
 		return f, nil
