@@ -1,6 +1,7 @@
 package tgunits
 
 import (
+	"path"
 	"slices"
 )
 
@@ -23,16 +24,26 @@ func unknownSources(units []*unit) map[string]map[string]string {
 
 // unlockedDirectories returns Units.Unlocked. Terragrunt downloads the tip of a branch for such a unit, so that is where it starts once it
 // can be locked.
-func unlockedDirectories(units []*unit, all Units) map[string]bool {
+func unlockedDirectories(units []*unit, all Units, o Options) map[string]bool {
 	dirs := map[string]bool{}
 	for _, dir := range slices.Concat(all.Omitted, all.Listed) {
 		dirs[dir] = true
 	}
+	for _, t := range all.Targets { // a mistake in a stack fails the run, and leaves its file as it is
+		if dir := path.Dir(t.Unit.Stack); t.Unit.Stack != "" && len(t.Config.Errors) > 0 && !o.wasUnlocked(dir) {
+			delete(dirs, dir)
+		}
+	}
 	for _, u := range units {
-		isUnknown := u.source.Dir == "" && u.source.Source == "" && u.localSource == "" && u.file.Err == nil && !u.isOwnModule()
-		if isUnknown && u.isMatched && all.Deployed[u.Path] {
+		isUnknown := u.source.Dir == "" && u.source.Source == "" && u.localSource == "" && u.file.Err == nil
+		// Its own module is locked, so only the mark tells a later run that no typo hides a source which has been locked.
+		lacksInclude := u.isOwnModule() && u.evaluation != nil && firstMistake(u.evaluation.unknown) != nil
+		if isUnknown && (u.isMatched && !u.isOwnModule() || lacksInclude) && all.Deployed[u.Path] {
 			dirs[u.Path] = true
 		}
 	}
 	return dirs
 }
+
+// wasUnlocked reports whether Units.Unlocked had a directory at the last lock.
+func (o Options) wasUnlocked(dir string) bool { return o.Book[dir] != nil && o.Book[dir].IsUnlocked }
