@@ -177,7 +177,8 @@ func (w *recordWriter) mayReturn(b tfversions.Block) bool {
 	case w.Gone[w.dir]:
 		return w.old.Role == tfversions.GeneratedUnit && !w.IsDeleted(w.dir) && !isUpgraded(&Target{Dir: w.dir})
 	}
-	return b.Kind == Module && w.Units[w.dir] && !isUpgraded(&Target{Dir: w.dir}) // a unit that requires nothing has no target
+	// A unit that requires nothing has no target, and no longer counts as one if others include it.
+	return b.Kind == Module && (w.Units[w.dir] || !b.IsCurrent()) && !isUpgraded(&Target{Dir: w.dir})
 }
 
 // OutdatedRecords returns the directories for which the check fails: a requirement does not find its version, or a block is neither

@@ -46,6 +46,7 @@ func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book
 	chooser := roleChooser{gathered: g, stacks: stackFiles(g), targets: map[string][]*pin.Target{}, submodules: git.Submodules(g.dir)}
 	for _, t := range plan.Targets {
 		if t.Config != nil && !t.IsRoot {
+			chooser.hasInvalid = chooser.hasInvalid || !t.IsValid()
 			chooser.targets[t.LockDir()] = append(chooser.targets[t.LockDir()], t)
 		}
 	}
@@ -95,6 +96,7 @@ type roleChooser struct {
 	stacks     map[string]string
 	targets    map[string][]*pin.Target // by directory, without roots
 	submodules []string
+	hasInvalid bool // a directory cannot be read, so it may call any module
 }
 
 // choose returns the directory of the file for a record, and its role there.
@@ -109,7 +111,7 @@ func (c roleChooser) choose(dir string, r *tfversions.Record) (home string, role
 		return path.Dir(c.stacks[dir]), tfversions.GeneratedUnit
 	case dir == top, isStored && r.Role == tfversions.InOwnFile && !isShared:
 		return dir, tfversions.InOwnFile
-	case isShared:
+	case isShared, isStored && r.Role == tfversions.SharedModule && c.hasInvalid:
 		return top, tfversions.SharedModule
 	case r.Role == tfversions.Directory && !c.input.Now.Converted[dir], c.input.Gone[dir], c.cannotHaveFile(dir):
 		return top, tfversions.Directory
