@@ -59,7 +59,7 @@ type sequence struct {
 	commits     map[string]pinned
 }
 
-// A root's version changes only by --upgrade, by a constraint that excludes it, or to the other branch's pin. It stays when
+// A root's version changes only by --upgrade, by a constraint that excludes it, or to the other branch's version. It stays when
 // code is moved, copied, renamed or regenerated. The first sequences also compare with terraform. A subtest's name is its seed.
 func TestPinsProperty(t *testing.T) {
 	testtools.Long(t)
@@ -388,10 +388,6 @@ func (s *sequence) repair(base, ours, theirs pinned) {
 	s.maintain(0)
 	s.settled()
 	s.observe(func(at rootSource, _ string) string {
-		isOnAllSides := base[at] != "" && ours[at] != "" && theirs[at] != ""
-		if !isOnAllSides && !s.usesSync() && !s.lockFiles {
-			return "" // nothing records that a root did not call the library, so the library's entry is merged
-		}
 		changed := slices.DeleteFunc([]string{ours[at], theirs[at]}, func(v string) bool { return v == base[at] })
 		return cmp.Or(s.newest(at, changed...), s.newest(at, ours[at], theirs[at]))
 	})
