@@ -139,9 +139,14 @@ func joinRef(source, ref string) string {
 // Equal reports whether two files would be formatted alike.
 func (f File) Equal(other File) bool {
 	return maps.EqualFunc(f, other, func(a, b *Record) bool {
-		isSame := a.ID == b.ID && a.Role == b.Role && a.IsUnlocked == b.IsUnlocked
-		return isSame && a.Blocks.Equal(b.Blocks) && a.Unit.Equal(b.Unit) && maps.EqualFunc(a.Targets, b.Targets, Blocks.Equal)
+		return a.ID == b.ID && a.Role == b.Role && a.SaysAlike(b)
 	})
+}
+
+// SaysAlike reports whether two records give a run the same versions.
+func (r *Record) SaysAlike(other *Record) bool {
+	isSame := r.IsUnlocked == other.IsUnlocked && r.Blocks.Equal(other.Blocks)
+	return isSame && r.Unit.Equal(other.Unit) && maps.EqualFunc(r.Targets, other.Targets, Blocks.Equal)
 }
 
 // HasRival reports whether a conflict is still undecided, which the text of the file cannot express.

@@ -99,11 +99,8 @@ func findUsage(in Input, l libraries) usage {
 			}
 		}
 	}
-	if len(in.Absent) > 0 { // their files are not checked out
-		for _, p := range in.Now.MirrorJSON.Packages {
-			r := in.Now.lockedBy(p)
-			add(r, r.Constraint)
-		}
+	for _, b := range in.OfAbsent {
+		add(Requirement{b.Kind, b.Source, b.Version}, b.Version)
 	}
 	return u
 }

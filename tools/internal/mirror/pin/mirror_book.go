@@ -22,10 +22,15 @@ func byLockDir(targets []*Target) map[string][]*Target {
 
 // nextBook returns the records that hold the chosen versions.
 func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
+	isUnread := func(t *Target) bool {
+		return !t.IsValid() || t.Config.HasUnresolved() && p.Now.Book[t.LockDir()] == nil
+	}
+	mayBeMoved := slices.ContainsFunc(filter(p.Targets, (*Target).IsRecorded), isUnread)
 	writers := map[string]*recordWriter{}
 	writerOf := func(dir string) *recordWriter {
 		if writers[dir] == nil {
 			writers[dir] = &recordWriter{Plan: p, dir: dir, old: cmp.Or(p.Now.Book[dir], &tfversions.Record{}), options: o}
+			writers[dir].mayBeMoved = mayBeMoved
 		}
 		return writers[dir]
 	}
@@ -56,10 +61,14 @@ type recordWriter struct {
 	old     *tfversions.Record
 	targets []*Target
 	kept    tfversions.Blocks
+
+	// mayBeMoved says that some directory cannot be read. It may be where a module block or a whole directory has gone, so their blocks stay
+	// current until the run that can tell.
+	mayBeMoved bool
 }
 
 func (w *recordWriter) record() *tfversions.Record {
-	if w.Absent[w.dir] && len(w.targets) == 0 {
+	if len(w.targets) == 0 && (w.Absent[w.dir] || w.Gone[w.dir] && w.mayBeMoved && !w.IsDeleted(w.dir)) {
 		return w.old
 	}
 	r := &tfversions.Record{ID: w.old.ID, Role: w.old.Role, Targets: map[string]tfversions.Blocks{}}
@@ -102,9 +111,9 @@ func addProvider(r *tfversions.Record, b tfversions.Block) {
 func (w *recordWriter) completeTargets(r *tfversions.Record) {
 	for name, old := range w.old.Targets {
 		isPresent := slices.ContainsFunc(w.targets, func(t *Target) bool { return t.section() == name })
-		if mayReturn := w.options.KeepListed && len(w.targets) > 0; isPresent || w.isIncomplete() { // sync may generate a missing rule again
+		if isPresent || w.isIncomplete() {
 			r.Targets[name] = w.withLeftovers(r.Targets[name], old)
-		} else if mayReturn {
+		} else if w.mayRegainRules() {
 			r.Targets[name] = old
 		}
 	}
@@ -115,6 +124,12 @@ func (w *recordWriter) completeTargets(r *tfversions.Record) {
 			delete(r.Targets, name)
 		}
 	}
+}
+
+// mayRegainRules reports whether sync may generate a missing rule of the directory again. Otherwise a root that is no target is in a macro
+// or outside sync, and has the versions of its directory.
+func (w *recordWriter) mayRegainRules() bool {
+	return w.options.KeepListed && slices.ContainsFunc(w.targets, func(t *Target) bool { return !t.IsRoot && t.Listed && !t.HasHiddenRoots })
 }
 
 func (w *recordWriter) isIncomplete() bool {
@@ -152,6 +167,8 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 		case len(now) > 0 && len(b.Calls) == 0, slices.Contains(now.Versions(), b.Version) && !w.isIncomplete():
 		case w.isIncomplete() && (b.State != tfversions.Kept || len(now) == 0):
 			all = append(all, b)
+		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
+			all = append(all, b)
 		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
 			b.State, b.Rival = tfversions.Removed, ""
 			all = append(all, b)
@@ -188,6 +205,9 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 	for dir, r := range next {
 		old := cmp.Or(p.Now.Book[dir], &tfversions.Record{})
 		isOutdated := r.IsUnlocked && !old.IsUnlocked || differ(old.Blocks, r.Blocks) || differ(old.Unit, r.Unit)
+		for name := range old.Targets { // a run would obey one that no list of a root explains
+			isOutdated = isOutdated || differ(old.Targets[name], r.Targets[name])
+		}
 		for name := range r.Targets {
 			isOutdated = isOutdated || differ(old.Targets[name], r.Targets[name])
 		}
@@ -196,7 +216,7 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 		}
 	}
 	for dir, old := range p.Now.Book {
-		isLeftOver := old.Role == tfversions.SharedModule && p.Gone[dir] // its only caller may be a directory that is not committed
+		isLeftOver := old.Role != tfversions.GeneratedUnit && p.Gone[dir] // the directory or its only caller may not be committed
 		if next[dir] == nil && !isLeftOver && differ(old.Parts(), nil) {
 			dirs = append(dirs, dir)
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"runtime"
 	"slices"
@@ -115,23 +116,29 @@ func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFi
 		return nil
 	}
 	f := &versionsFile{text: text, err: err}
-	if err == nil {
+	if link, _ := os.Readlink(co.abs(name)); link != "" && path.Dir(name) != path.Dir(co.mirror.name) { // an upgrade would reach both
+		f.err = fmt.Errorf("%s: %w: it is a symbolic link, but each directory has its own versions. Replace it with a copy", name, tfversions.ErrInvalid)
+	} else if err == nil {
 		f.file, f.err = tfversions.Parse(name, text, co.Lock.Request.Tool)
 	}
 	if f.isConflicted = errors.Is(f.err, tfversions.ErrConflict); f.isConflicted {
-		f.file, f.err = mergeVersionsFile(ctx, co, name, git.FindConflict(text))
+		f.file, f.err = mergeVersionsFile(ctx, co, name, text)
 	}
 	return f
 }
 
-// mergeVersionsFile takes the sides from Git's index, which has followed any rename. Once the file is staged, only the markers are left.
-func mergeVersionsFile(ctx context.Context, co checkout, name string, conflict *git.Conflict) (tfversions.File, error) {
+// mergeVersionsFile takes the sides from Git's index, which has followed any rename. Once the file is edited or staged, the
+// markers tell the sides.
+func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byte) (tfversions.File, error) {
+	conflict := git.FindConflict(text)
 	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}
 	if repo, _, _ := git.Find(co.Lock.Lockfile); repo != nil {
-		for i, stage := range []string{":1", ":2", ":3"} {
-			if text, exists := (conflictedLock{co, repo.WorkTree(co.dir), name}).read(ctx, stage); exists {
-				texts[i] = text
-			}
+		c := conflictedLock{co, repo.WorkTree(co.dir), name}
+		texts[0], _ = c.read(ctx, ":1")
+		ours, hasOurs := c.read(ctx, ":2")
+		theirs, hasTheirs := c.read(ctx, ":3")
+		if hasOurs && hasTheirs && c.isAsGitLeftIt(ctx, string(text), texts[0], ours, theirs) {
+			texts[1], texts[2] = ours, theirs
 		}
 	}
 	base, _ := tfversions.Parse(name, []byte(texts[0]), co.Lock.Request.Tool) // both sides may have added the file

@@ -2,6 +2,7 @@ package syncer
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -24,7 +25,7 @@ type records struct {
 	files map[string]*versionsFile // that it may write, by directory
 	homes map[string]string        // the directory of the file that has each record, by the path under which the record is stored
 
-	doubled   []string // directories with a file, and a section that says nothing else
+	doubled   []string // the directories of the files with a second record of a directory that says nothing else
 	leftAlone map[string]bool
 }
 
@@ -35,7 +36,7 @@ var errOrphan = errors.New("has no configuration beside it")
 func findRecords(g gathered, absent map[string]bool) (r records, book tfversions.Book, gone map[string]bool, err error) {
 	r = records{files: map[string]*versionsFile{}, homes: map[string]string{}, leftAlone: map[string]bool{}}
 	book, gone = tfversions.Book{}, map[string]bool{}
-	isRead, top := readDirectories(g), path.Dir(g.mirror.name)
+	isRead, stacks, top := readDirectories(g), stackFiles(g), path.Dir(g.mirror.name)
 	for _, home := range slices.Sorted(maps.Keys(g.versions.byDir)) {
 		f := g.versions.byDir[home]
 		if f == nil || home != top && !isRead[home] && !g.isLeftBehind(home) {
@@ -54,9 +55,9 @@ func findRecords(g gathered, absent map[string]bool) (r records, book tfversions
 				r.leftAlone[dir] = true
 			case winner == record:
 				book[dir], r.homes[dir], gone[dir] = record, home, isGone
-			case winner.Role == tfversions.GeneratedUnit:
-			case record.Role == tfversions.SharedModule, winner.Parts().Equal(record.Parts()): // a killed run leaves two equal ones
-				r.doubled = append(r.doubled, dir)
+			case winner.Role == tfversions.GeneratedUnit && record.Role == tfversions.InOwnFile && stacks[dir] != "": // it is that of its template
+			case record.Role == tfversions.SharedModule, winner.SaysAlike(record): // a killed run leaves two equal ones
+				r.doubled = append(r.doubled, home)
 			default:
 				return r, nil, nil, tfversions.TwoRecords(dir, path.Join(home, tfversions.FileName))
 			}
@@ -153,4 +154,21 @@ func (g gathered) pastRecords(targets []*pin.Target, present tfversions.Book) hi
 		return g.records.leftAlone[dir] || isUnread
 	}
 	return w
+}
+
+// blocksOfAbsent returns pin.Input.OfAbsent. The lines of mirror_json cannot tell, because one may be a version that was rolled back.
+func (g gathered) blocksOfAbsent(ctx context.Context) (blocks tfversions.Blocks) {
+	if len(g.input.Absent) == 0 {
+		return nil
+	}
+	head, err := g.pastRecords(nil, tfversions.Book{}).Offline().At(ctx, "HEAD")
+	if err != nil { // a partial clone may lack the files
+		return nil
+	}
+	for dir, r := range head.Book {
+		if g.input.Absent[dir] && r.Role != tfversions.SharedModule {
+			blocks = append(blocks, r.Blocks.Where(func(b tfversions.Block) bool { return b.State == tfversions.Required })...)
+		}
+	}
+	return blocks
 }

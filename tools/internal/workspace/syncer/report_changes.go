@@ -159,7 +159,9 @@ func versionsDifferences(g gathered, c choice) (differences []lock.Difference) {
 	isOutdated := map[string]bool{}
 	for _, dir := range c.outdated {
 		isOutdated[cmp.Or(c.homes[dir], dir)], isOutdated[cmp.Or(g.records.homes[dir], dir)] = true, true
-		isOutdated[path.Dir(g.mirror.name)] = isOutdated[path.Dir(g.mirror.name)] || slices.Contains(g.records.doubled, dir)
+	}
+	for _, home := range g.records.doubled {
+		isOutdated[home] = true
 	}
 	for _, edit := range c.edits {
 		stored := cmp.Or(g.records.files[path.Dir(edit.name)], &versionsFile{})

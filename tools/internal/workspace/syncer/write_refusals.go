@@ -40,13 +40,14 @@ func checkWritable(ctx context.Context, g gathered, c choice) error {
 
 // checkConvertible fails if the former format names a directory that cannot be read. Only its code tells which entries it has.
 func checkConvertible(_ context.Context, g gathered, c choice) error {
-	var absent, invalid []string
+	var absent, invalid, causes []string
 	for dir := range g.input.Now.Converted {
 		if g.input.Absent[dir] {
 			absent = append(absent, dir)
+		} else if g.rules.hides(dir) && !g.input.IsDeleted(dir) {
+			invalid, causes = append(invalid, dir), append(causes, g.rules.workspace.Problems...)
 		}
 	}
-	var causes []string
 	for _, t := range c.plan.Targets {
 		if t.Config != nil && !t.IsValid() && g.input.Now.Converted[t.LockDir()] && !g.input.IsDeleted(t.LockDir()) {
 			invalid, causes = append(invalid, t.LockDir()), append(causes, t.Config.Errors...)
