@@ -72,7 +72,7 @@ func (w *recordWriter) record() *tfversions.Record {
 		return w.old
 	}
 	r := &tfversions.Record{ID: w.old.ID, Role: w.old.Role, Targets: map[string]tfversions.Blocks{}}
-	r.IsUnlocked = w.options.Unlocked[w.dir] || w.old.IsUnlocked && w.isIncomplete()
+	r.IsUnlocked = w.options.Unlocked[w.dir] || w.old.IsUnlocked && (w.isIncomplete() || w.hasIncompleteUnit())
 	for _, t := range w.targets {
 		for _, b := range w.chosen(t) {
 			switch {
@@ -136,6 +136,13 @@ func (w *recordWriter) isIncomplete() bool {
 	return slices.ContainsFunc(w.targets, w.Versions.IsIncomplete)
 }
 
+// hasIncompleteUnit reports whether a stack file in the directory generates a unit that this run could not lock in full.
+func (w *recordWriter) hasIncompleteUnit() bool {
+	return slices.ContainsFunc(w.Targets, func(t *Target) bool {
+		return t.hasConfig() && t.Unit != nil && t.Unit.Stack != "" && path.Dir(t.Unit.Stack) == w.dir && w.Versions.IsIncomplete(t)
+	})
+}
+
 // chosen returns a block for each use of a target, and for each of its calls outside registries.
 func (w *recordWriter) chosen(t *Target) (blocks tfversions.Blocks) {
 	if !t.IsValid() || t.follows() {
@@ -148,7 +155,8 @@ func (w *recordWriter) chosen(t *Target) (blocks tfversions.Blocks) {
 	}
 	for _, call := range t.resolvedCalls() {
 		if name := call.Found.Package; call.Found.Version == "" {
-			blocks = append(blocks, tfversions.Block{Kind: Module, Source: module.WithoutCommit(name), Version: w.commits[name]})
+			source := module.WithoutCommit(name)
+			blocks = append(blocks, tfversions.Block{Kind: Module, Source: source, Version: w.commits[name], Calls: only(call.Site)})
 		}
 	}
 	return blocks
@@ -164,7 +172,7 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 			return slices.ContainsFunc(now, func(other tfversions.Block) bool { return other.Names(site) })
 		})
 		switch hasOwnCall := slices.ContainsFunc(b.Calls, isBlockSite); {
-		case len(now) > 0 && len(b.Calls) == 0, slices.Contains(now.Versions(), b.Version) && !w.isIncomplete():
+		case len(now) > 0 && (len(b.Calls) == 0 || !hasVersions(b.Source)), slices.Contains(now.Versions(), b.Version) && !w.isIncomplete():
 		case w.isIncomplete() && (b.State != tfversions.Kept || len(now) == 0):
 			all = append(all, b)
 		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
