@@ -46,7 +46,7 @@ func (s *State) remoteIn(r *tfversions.Record, call config.RemoteCall) *config.R
 func (s *State) ofUnknownVersion(blocks tfversions.Blocks, call config.RemoteCall) *config.Remote {
 	anyVersion := ParseModule(call.Source, "", s.Tool)
 	site := call.Caller.Detail[max(0, strings.LastIndex(call.Caller.Detail, "module.")):]
-	if found := blocks.Find(anyVersion.Source, site, func(string) bool { return true }); len(found) == 1 {
+	if found := blocks.Find(anyVersion.Source, site, func(string) bool { return true }); len(found) == 1 && !call.LacksInputs {
 		return &config.Remote{Constraint: found[0].Version}
 	}
 	if anyVersion.Selected(s.Facts) != "" {

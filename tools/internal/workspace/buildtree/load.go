@@ -62,7 +62,15 @@ func (t *Tree) ReadModules(remote config.RemoteFunc) {
 	}
 	var jobs []config.Job
 	for _, d := range t.Modules {
-		jobs = append(jobs, config.Job{Dir: t.Abs(d.Path), Options: o})
+		job := config.Job{Dir: t.Abs(d.Path), Options: o}
+		if d.HasTerragruntFile() && remote != nil { // Bazel loads the module without the unit's inputs
+			job.Options.Remote = func(call config.RemoteCall) *config.Remote {
+				call.LacksInputs = true
+				return remote(call)
+			}
+		}
+		jobs = append(jobs, job)
+
 	}
 	for i, read := range config.ReadAll(jobs) {
 		t.SetRead(t.Modules[i], read)
