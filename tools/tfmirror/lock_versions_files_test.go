@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"os"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
@@ -149,4 +150,44 @@ func TestPromotionDoesNotWarnOfAProviderThatOnlyProdHas(t *testing.T) {
 	w.must(json.Unmarshal([]byte(w.promote(promotion("--upgrade")...)), &report))
 	w.expectSame("warnings", []string{}, report.Warnings)
 	w.expect("prod/app", "gadget:1.0.0 widget:1.1.0")
+}
+
+func TestLinkedVersionsFileIsRefused(t *testing.T) {
+	w := newAheadTeam(t)
+	w.root("qa", "widget", "~> 1.0", "net", "~> 1.0")
+	if err := os.Symlink("../"+prodVersions, w.path("qa/"+tfversions.FileName)); err != nil {
+		t.Skip(err)
+	}
+	w.expectNothingWritten("qa/"+tfversions.FileName, "--upgrade", "--root=//qa")
+}
+
+func TestHandEditBesideAConflictStays(t *testing.T) {
+	w := newAheadTeam(t)
+	w.diverge(func() { w.upgrade("net:1.1.0", "--root=//prod") }, func() { w.upgrade("net:1.2.0", "--root=//prod") })
+	w.conflict("merge", "main")
+	w.take("--ours", bazelLock)
+	w.replace(prodVersions, `"1.0.0"`, `"1.1.0"`) // of the provider
+	w.relock()
+	w.expect("prod", "net:1.2.0 widget:1.1.0")
+}
+
+func TestCallThatMovesToAnUnreadableModuleKeepsItsVersion(t *testing.T) {
+	w := newAheadTeam(t)
+	w.write("dev/net.tf", callLibrary)
+	w.write("library/main.tf", needs("net", "~> 1.0")+"resource {")
+	w.tryHelper(w.evaluate(), w.lockCommand()...)
+	w.replace("library/main.tf", "resource {", "")
+	w.relock()
+	w.expect("dev", "library.net:1.1.0 widget:1.1.0")
+	w.expect("prod", "net:1.0.0 widget:1.0.0")
+}
+
+func TestSparseCheckoutTakesNoVersionThatWasRolledBack(t *testing.T) {
+	w := newAheadTeam(t)
+	w.relock("--upgrade=widget:1.0.0", "--root=//dev")
+	w.commit()
+	w.git("sparse-checkout", "set", "qa")
+	w.root("qa", "widget", "~> 1.0")
+	w.lock(0)
+	w.expect("qa", "widget:1.0.0")
 }
