@@ -191,3 +191,44 @@ func TestSparseCheckoutTakesNoVersionThatWasRolledBack(t *testing.T) {
 	w.lock(0)
 	w.expect("qa", "widget:1.0.0")
 }
+
+// The copy sorts first, and both directories are in HEAD.
+func TestCommittedCopyGetsTheNewID(t *testing.T) {
+	t.Parallel()
+	for _, original := range []string{"prod", "renamed"} {
+		t.Run(original, func(t *testing.T) {
+			w := newAheadTeam(t)
+			if original != "prod" {
+				w.git("mv", "prod", original)
+				w.commit()
+			}
+			file := original + "/" + tfversions.FileName
+			before := w.read(file)
+			w.must(os.CopyFS(w.path("eu"), os.DirFS(w.path(original))))
+			w.commit()
+			w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{"eu/" + tfversions.FileName: 1, file: 0})
+			w.relock()
+			w.expectSame(file, before, w.read(file))
+			w.expectSame("the ids are equal", false, w.recordOf("eu").ID == w.recordOf(original).ID)
+			w.expect("eu", "net:1.0.0 widget:1.0.0")
+		})
+	}
+}
+
+func TestCommittedConflictIsReported(t *testing.T) {
+	w := newAheadTeam(t)
+	w.diverge(func() { w.upgrade("net:1.2.0", "--root=//dev") }, func() { w.upgrade("net:1.0.0", "--root=//dev") })
+	w.conflict("merge", "--squash", "main")
+	w.git("checkout", "main", "--", bazelLock, "providers.json")
+	w.commit()
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{"line 9": 1})
+	w.expectMentions(w.relock(), map[string]int{"1.0.0 and 1.2.0": 1})
+	w.expect("dev", "net:1.2.0 widget:1.1.0")
+}
+
+func TestCheckNamesTheVersionThatTheMirrorLacks(t *testing.T) {
+	w := newAheadTeam(t)
+	w.upgrade("net:1.2.0", "--root=//dev")
+	w.git("checkout", "providers.json")
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{sourceNamed("net") + " 1.2.0": 1})
+}

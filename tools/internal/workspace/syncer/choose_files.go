@@ -62,7 +62,7 @@ func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book
 	return p
 }
 
-// assignIDs gives an id to each record without one. A repeated id stays with the directory that has it in HEAD, or else with the first.
+// assignIDs gives an id to each record without one. A repeated id stays with the directory that has had it first.
 func assignIDs(ctx context.Context, g gathered, book tfversions.Book) (duplicates []string) {
 	head := sync.OnceValue(func() tfversions.Book {
 		if state, err := g.pastRecords(nil, tfversions.Book{}).At(ctx, "HEAD"); err == nil { // there may be no commit
@@ -74,7 +74,7 @@ func assignIDs(ctx context.Context, g gathered, book tfversions.Book) (duplicate
 	for _, dir := range dirs {
 		id := book[dir].ID
 		hadID := func(dir string) bool { return head()[dir] != nil && head()[dir].ID == id }
-		if owner := owners[id]; id != "" && (owner == "" || hadID(dir) && !hadID(owner)) {
+		if owner := owners[id]; id != "" && (owner == "" || hadID(dir) && (!hadID(owner) || isCopyOf(ctx, g, owner, dir, id))) {
 			owners[id] = dir
 		}
 	}
@@ -88,6 +88,26 @@ func assignIDs(ctx context.Context, g gathered, book tfversions.Book) (duplicate
 		}
 	}
 	return duplicates
+}
+
+// isCopyOf reports whether a committed directory has got its id from another one. Without a commit between the two, as in a shallow clone,
+// the original is the one from whose path the id was derived.
+func isCopyOf(ctx context.Context, g gathered, dir, original, id string) bool {
+	fileOf := func(dir string) string { return path.Join(g.records.homes[dir], tfversions.FileName) }
+	hadItBefore := func(first, second string) bool {
+		head, _ := git.At(g.dir, "HEAD")
+		if head == nil || fileOf(first) == fileOf(second) {
+			return false
+		}
+		edits := head.BeforeEditsOf(ctx, fileOf(second), id)
+		if len(edits) == 0 {
+			return false
+		}
+		text, _ := edits[len(edits)-1].Read(ctx, fileOf(first))
+		return bytes.Contains(text, []byte(id))
+	}
+	isDerived := tfversions.NewID(original, func(string) bool { return false }) == id
+	return hadItBefore(original, dir) || isDerived && !hadItBefore(dir, original)
 }
 
 // roleChooser decides where records are stored.

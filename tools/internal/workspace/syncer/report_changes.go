@@ -3,6 +3,7 @@ package syncer
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"path"
 	"path/filepath"
@@ -12,7 +13,9 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -143,6 +146,7 @@ func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences 
 	withoutHeader := func(diff string) []string { return strings.Split(strings.TrimSuffix(diff, "\n"), "\n")[2:] }
 	if c.diff != "" {
 		add(g.mirror.path, "requirements", withoutHeader(c.diff)...)
+		differences[0].Reasons = lackingLines(g, c)
 	}
 	differences = append(differences, versionsDifferences(g, c)...)
 	for _, change := range lists {
@@ -172,7 +176,48 @@ func versionsDifferences(g gathered, c choice) (differences []lock.Difference) {
 		if !g.writes {
 			d.Lines = strings.Split(strings.TrimSuffix(string(diff.Diff("", edit.old, "", edit.new)), "\n"), "\n")[3:]
 		}
+		for _, dir := range c.duplicates {
+			if c.homes[dir] == path.Dir(edit.name) {
+				d.Reasons = append(d.Reasons, dir+" has the id of another directory, as a copy does")
+			}
+		}
+		if stored.isConflicted && !g.writes {
+			d.Name, d.IsOutdated = fmt.Sprintf("merge conflict at line %d", git.FindConflict(stored.text).Line), false
+		}
 		differences = append(differences, d)
 	}
 	return differences
+}
+
+// lackingLines names the packages that mirror_json lacks, as after a merge that has kept one side of it.
+func lackingLines(g gathered, c choice) (lines []string) {
+	stored := map[mirrorjson.Package]bool{}
+	for _, p := range g.mirror.file.Packages {
+		stored[p] = true
+	}
+	for _, p := range c.Packages {
+		if !stored[p] {
+			lines = append(lines, g.mirror.name+" lacks "+strings.TrimSpace(p.Provider+module.Shown(p.Module)+" "+p.Version))
+		}
+	}
+	return lines
+}
+
+// conflictWarnings names the versions that have won a conflict whose markers were committed. Git no longer has the sides then.
+func conflictWarnings(g gathered, c choice) (warnings []string) {
+	if !g.writes || c.plan.Report.IsMerging() {
+		return nil
+	}
+	for home, stored := range g.records.files {
+		for key, r := range stored.file {
+			dir := path.Join(home, key)
+			for _, b := range r.Parts() {
+				if b.Rival != "" && c.Book[dir] != nil {
+					warnings = append(warnings, fmt.Sprintf("%s: %s had a merge conflict between %s and %s, and %s is locked",
+						dir, module.Shown(b.Source), b.Version, b.Rival, strings.Join(c.Book[dir].Parts().Of(b.Source).Versions(), ", ")))
+				}
+			}
+		}
+	}
+	return distinct(warnings)
 }
