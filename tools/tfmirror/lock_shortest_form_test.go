@@ -10,6 +10,7 @@ import (
 // lockBelow runs a lock target that has only a name, outside the top package. The macro gives it no defaults.
 func (w *team) lockBelow(code int, args ...string) string {
 	w.Helper()
+	w.helperEnv = []string{"NO_COLOR=1"} // in this process, the advice of all other tests would name the target
 	return w.helper(code, w.evaluate(), append([]string{"lock", "--manifest=-", "--target=//tf:providers_lock"}, args...)...)
 }
 
