@@ -40,3 +40,14 @@ func markForeignLocks(r rules, locks locksOf) {
 		}
 	}
 }
+
+// goneWithSubmodules returns the directories that a check was told to read, but whose submodule is not checked out. Their sections fail the
+// check, unlike that of a directory which may only be uncommitted.
+func goneWithSubmodules(g gathered) (dirs []string) {
+	for dir := range g.input.Gone {
+		if git.InAbsentSubmodule(g.abs(dir)) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
