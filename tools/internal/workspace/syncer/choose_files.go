@@ -44,6 +44,7 @@ func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book
 		}
 	}
 	chooser := roleChooser{gathered: g, stacks: stackFiles(g), targets: map[string][]*pin.Target{}, submodules: git.Submodules(g.dir)}
+	chooser.hasInvalid = len(g.input.Absent) > 0
 	for _, t := range plan.Targets {
 		if t.Config != nil && !t.IsRoot {
 			chooser.hasInvalid = chooser.hasInvalid || !t.IsValid()
@@ -116,7 +117,7 @@ type roleChooser struct {
 	stacks     map[string]string
 	targets    map[string][]*pin.Target // by directory, without roots
 	submodules []string
-	hasInvalid bool // a directory cannot be read, so it may call any module
+	hasInvalid bool // a directory cannot be read or is not checked out, so it may call any module
 }
 
 // choose returns the directory of the file for a record, and its role there.
