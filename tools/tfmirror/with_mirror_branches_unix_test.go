@@ -208,7 +208,7 @@ func TestUnitReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("not planned", "dev", "terragrunt plan")
 	u.expect("not planned", "local", "terragrunt plan")
 	for _, dir := range units {
-		u.expect("not planned", dir, "--locked terragrunt plan")
+		u.expect("refused", dir, "--locked terragrunt plan")
 	}
 	u.expect("silent", "qa", "--locked terragrunt plan")
 	u.expect("silent", "dev", "--locked terragrunt output")
