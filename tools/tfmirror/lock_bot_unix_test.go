@@ -44,7 +44,7 @@ func TestBotEditsOnlyLockFile(t *testing.T) {
 	c.lock(1, "--check", "--base=refs/tags/base")
 
 	c.lock(0)
-	c.expectSame("the files that locking changes", bazelLock+"\nproviders.json", c.git("diff", "--name-only"))
+	c.expectSame("the files that locking changes", bazelLock+"\ndev/locked.tfversions\nproviders.json", c.git("diff", "--name-only"))
 	c.commit()
 	c.passesGate()
 	for dir, version := range map[string]string{"dev": proposed, "prod": old} {
