@@ -33,7 +33,7 @@ type source interface {
 // Listing is the version list of a provider or a module.
 type Listing struct {
 	Versions []string // as listed: unsorted, perhaps repeated, perhaps no versions
-	Warnings []string // for the user
+	Warnings []string // for the user; they do not name the provider
 
 	Deprecations map[string]string // the notices of a module, by listed version
 
