@@ -41,7 +41,8 @@ type Tree struct {
 	submodules   Patterns // of Git
 	isUnabridged bool     // of Options
 
-	ignoredByGit map[string]bool // Ignored without what modules write
+	ignoredByGit map[string]bool     // Ignored without what modules write
+	syntaxErrors map[string][]string // the elements of Findings.Problems for each BUILD file that cannot be parsed
 
 	// With Options.OnlyFor; see survey.go.
 	related  map[string]bool // the directories that are walked, as the disk spells them; nil for all
