@@ -63,7 +63,7 @@ func (f field) textIn(mode envMode) Value {
 // unknown if the environment overrides a default: it is not what was locked, and the lock may have it only for other directories.
 func (f field) withDefaults(isSafe func(text, masked string) bool) Value {
 	strict := f.text()
-	if strict.Unknown == "" || f.scope == nil || f.failure != "" || f.scope.env != unknownEnv {
+	if !strict.Unknown.IsSet() || f.scope == nil || f.failure.IsSet() || f.scope.env != unknownEnv {
 		return strict
 	}
 	v := f.textIn(defaultEnv)
@@ -71,7 +71,7 @@ func (f field) withDefaults(isSafe func(text, masked string) bool) Value {
 		return strict
 	}
 	if f.scope.LookupEnv != nil && f.textIn(processEnv) != v {
-		strict.Unknown = "an environment variable that overrides the locked default"
+		strict.Unknown = unsupported("an environment variable that overrides the locked default")
 		return strict
 	}
 	return v

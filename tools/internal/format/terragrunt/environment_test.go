@@ -46,7 +46,7 @@ func TestDefaultOfGetEnvCountsOnlyInRefVersionAndPath(t *testing.T) {
 			if isKnown {
 				want = strings.ReplaceAll(source, "@X", "v1")
 			}
-			if u, err := e.Unit(filepath.Join(top, "unit")); err != nil || u.Source.Text != want || (u.Source.Unknown == "") != isKnown {
+			if u, err := e.Unit(filepath.Join(top, "unit")); err != nil || u.Source.Text != want || u.Source.Unknown.IsSet() == isKnown {
 				t.Errorf("%s with %s: got %+v, %v", source, x, u.Source, err)
 			}
 		}
@@ -64,7 +64,7 @@ func TestOverriddenDefaultIsUnknown(t *testing.T) {
 	}{{nil, "1.0.0"}, {map[string]string{"X": "1.0.0"}, "1.0.0"}, {map[string]string{"X": "2.0.0"}, ""}, {map[string]string{"X": ""}, ""}} {
 		e, top := evaluatorOf(t, files, c.environment)
 		u, err := e.PortableUnit(e.Stack(filepath.Join(top, "live")).Units[0].Dir)
-		if err != nil || u.Version.Text != c.want || (u.Version.Unknown == "") != (c.want != "") || u.DownloadDir.Unknown == "" {
+		if err != nil || u.Version.Text != c.want || u.Version.Unknown.IsSet() == (c.want != "") || !u.DownloadDir.Unknown.IsSet() {
 			t.Errorf("%v: got %+v and %+v, %v", c.environment, u.Version, u.DownloadDir, err)
 		}
 	}
@@ -96,7 +96,8 @@ func TestDefaultOfGetEnvIsFollowedThroughFunctions(t *testing.T) {
 		for _, unit := range []string{"terraform {\nsource = @\n}\n", "locals {\ns = @\n}\nterraform {\nsource = local.s\n}\n"} {
 			unit = locals + strings.Replace(unit, "@", `"`+source+`"`, 1)
 			e, top := evaluatorOf(t, map[string]string{"unit/terragrunt.hcl": unit}, nil)
-			if u, err := e.Unit(filepath.Join(top, "unit")); err != nil || u.Source.Text != want || (u.Source.Unknown == "") != (want != "") {
+			u, err := e.Unit(filepath.Join(top, "unit"))
+			if err != nil || u.Source.Text != want || u.Source.Unknown.IsSet() == (want != "") {
 				t.Errorf("%s: got %+v, %v", unit, u.Source, err)
 			}
 		}

@@ -12,13 +12,13 @@ import (
 // instance has the variable each or count for one element of an expansion.
 type instance map[string]result
 
-var tooManyInstances = fmt.Sprintf("expands to more than %d instances", maxStackBlocks)
+var tooManyInstances = unsupported(fmt.Sprintf("expands to more than %d instances", maxStackBlocks))
 
 // expand returns the fields of each instance of a unit, stack or dependency block, or else the end of a sentence about the block.
-func (s *scope) expand(b block) (all []fields, reason string) {
+func (s *scope) expand(b block) (all []fields, reason Reason) {
 	i := slices.IndexFunc(b.nested, func(n block) bool { return n.kind == "expansion" })
 	if i < 0 {
-		return []fields{s.fieldsOf(b)}, ""
+		return []fields{s.fieldsOf(b)}, Reason{}
 	}
 	var instances []instance
 	switch f := s.fieldsOf(b.nested[i]); {
@@ -27,7 +27,7 @@ func (s *scope) expand(b block) (all []fields, reason string) {
 	case len(f) == 1 && f["for_each"].expr != nil:
 		instances, reason = eachInstances(f["for_each"].evaluate())
 	default:
-		reason = "needs either count or for_each in its expansion"
+		reason = mistake("needs either count or for_each in its expansion")
 	}
 	for _, variables := range instances {
 		inner := *s
@@ -37,27 +37,27 @@ func (s *scope) expand(b block) (all []fields, reason string) {
 	return all, reason
 }
 
-func countInstances(count Value) (all []instance, reason string) {
+func countInstances(count Value) (all []instance, reason Reason) {
 	n, err := strconv.Atoi(count.Text)
 	switch {
-	case count.Unknown != "":
-		return nil, "depends on " + count.Unknown
+	case count.Unknown.IsSet():
+		return nil, count.Unknown.After("depends on ")
 	case err != nil, n < 0:
-		return nil, "needs a whole number, 0 or more, as its count"
+		return nil, mistake("needs a whole number, 0 or more, as its count")
 	case n > maxStackBlocks:
 		return nil, tooManyInstances
 	}
 	for i := range int64(n) {
 		all = append(all, instance{"count": object(map[string]result{"index": {value: cty.NumberIntVal(i)}})})
 	}
-	return all, ""
+	return all, Reason{}
 }
 
-func eachInstances(forEach result) (all []instance, reason string) {
-	const wrongType = "needs a map or a set of strings as its for_each"
+func eachInstances(forEach result) (all []instance, reason Reason) {
+	wrongType := mistake("needs a map or a set of strings as its for_each")
 	switch value, kind := forEach.value, forEach.value.Type(); {
 	case !value.IsKnown(), kind.IsSetType() && !value.IsWhollyKnown():
-		return nil, "depends on " + forEach.reason()
+		return nil, forEach.reason().After("depends on ")
 	case value.IsNull(), !kind.IsSetType() && !kind.IsMapType() && !kind.IsObjectType():
 		return nil, wrongType
 	case value.LengthInt() > maxStackBlocks:
@@ -71,5 +71,5 @@ func eachInstances(forEach result) (all []instance, reason string) {
 		}
 		all = append(all, instance{"each": object(map[string]result{"key": {value: key}, "value": {value, forEach.causes}})})
 	}
-	return all, ""
+	return all, Reason{}
 }

@@ -18,7 +18,7 @@ type field struct {
 	scope   *scope
 	expr    hcl.Expression
 	path    []string // to a member of its value
-	failure string   // why it is unknown, whatever the expression says
+	failure Reason   // why it is unknown, whatever the expression says
 }
 
 // fields are those of a block, by name.
@@ -41,7 +41,7 @@ var null = result{value: cty.NullVal(cty.DynamicPseudoType)}
 
 func (f field) evaluate() result {
 	switch {
-	case f.failure != "":
+	case f.failure.IsSet():
 		return unknown(f.failure)
 	case f.expr == nil:
 		return null
@@ -88,7 +88,7 @@ func (f field) valueOf(r result) Value {
 	case !r.value.IsKnown():
 		v.Unknown = r.reason()
 	case err != nil:
-		v.Unknown = err.Error()
+		v.Unknown = ReasonOf(err)
 	default:
 		v.Text = text.AsString()
 	}
@@ -104,7 +104,7 @@ func (f field) outline() string {
 	var text strings.Builder
 	for _, part := range template.Parts {
 		v := field{scope: f.scope, expr: part}.text()
-		if v.Unknown != "" {
+		if v.Unknown.IsSet() {
 			v.Text = config.Placeholder(part)
 		}
 		if text.WriteString(v.Text); text.Len() > textfile.MaxBytes {

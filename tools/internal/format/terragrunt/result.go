@@ -17,20 +17,20 @@ type result struct {
 }
 
 type cause struct {
-	text   string
+	reason Reason
 	member string // the name under which another file exposes the value, if one does
 }
 
 // maxCauses is enough for the unknown locals of a file. Only one cause is shown.
 const maxCauses = 100
 
-func unknown(reason string) result { return result{cty.DynamicVal, []cause{{text: reason}}} }
+func unknown(reason Reason) result { return result{cty.DynamicVal, []cause{{reason: reason}}} }
 
-func (r result) reason() string {
+func (r result) reason() Reason {
 	if len(r.causes) == 0 {
-		return "a value that is too large (the limit is " + functions.Limits + "), or that a function cannot compute"
+		return unsupported("a value that is too large (the limit is " + functions.Limits + "), or that a function cannot compute")
 	}
-	return r.causes[0].text
+	return r.causes[0].reason
 }
 
 // causesAt returns those of a part of the value. So local.env.locals.version is not blamed on another local of env.hcl.
@@ -69,7 +69,7 @@ func object(all map[string]result) (r result) {
 // exposedAs returns a result whose cause another file can find by name.
 func (r result) exposedAs(name string) result {
 	if len(r.causes) > 0 {
-		r.causes = []cause{{text: r.reason(), member: name}}
+		r.causes = []cause{{reason: r.reason(), member: name}}
 	}
 	return r
 }

@@ -149,21 +149,21 @@ func TestUnknown(t *testing.T) {
 	for i := range maxDepth {
 		locals += fmt.Sprintf("deep%[1]d = local.deep%[2]d\nlarge%[1]d = \"${local.large%[2]d}${local.large%[2]d}\"\n", i+1, i)
 	}
-	outside := Value{Unknown: errOutside.Error()}
+	outside := Value{Unknown: Reason{Text: errOutside.Error()}}
 	for expr, want := range map[string]Value{
 		`local.env.locals.name`:                            {Text: "prod"},
 		`true ? "a" : get_env("VERSION")`:                  {Text: "a"},
 		`try(local.env.locals.absent, "b")`:                {Text: "b"},
 		`try(file("../ignored"), "c")`:                     {Text: "c"},
 		`find_in_parent_folders("outside", "d")`:           {Text: "d"},
-		`get_env("VERSION", "` + secret + `")`:             {Unknown: `get_env("VERSION")`},
-		`try(run_cmd("true"), "v1")`:                       {Unknown: `run_cmd("true")`},
-		`local.env.locals.user`:                            {Unknown: `get_env("UNSET_USER")`},
-		`dependency.net.outputs.ref`:                       {Unknown: "dependency.net"},
-		`feature.ref.value`:                                {Unknown: "feature.ref"},
-		`"git::file://${get_repo_root()}/a"`:               {Unknown: "location"},
-		`basename(get_repo_root())`:                        {Unknown: "location"},
-		`file("../ignored")`:                               {Unknown: "ignored"},
+		`get_env("VERSION", "` + secret + `")`:             {Unknown: Reason{Text: `get_env("VERSION")`}},
+		`try(run_cmd("true"), "v1")`:                       {Unknown: Reason{Text: `run_cmd("true")`}},
+		`local.env.locals.user`:                            {Unknown: Reason{Text: `get_env("UNSET_USER")`}},
+		`dependency.net.outputs.ref`:                       {Unknown: Reason{Text: "dependency.net"}},
+		`feature.ref.value`:                                {Unknown: Reason{Text: "feature.ref"}},
+		`"git::file://${get_repo_root()}/a"`:               {Unknown: Reason{Text: "location"}},
+		`basename(get_repo_root())`:                        {Unknown: Reason{Text: "location"}},
+		`file("../ignored")`:                               {Unknown: Reason{Text: "ignored"}},
 		`file("../../outside")`:                            outside,
 		`file("` + filepath.ToSlash(top) + `/../outside")`: outside,
 		`file("../link")`:                                  outside,
@@ -171,18 +171,18 @@ func TestUnknown(t *testing.T) {
 		`templatefile("../up/outside", {})`:                outside,
 		`fileexists("../dangling")`:                        outside,
 		`file("${get_repo_root()}/.git/token")`:            outside,
-		`core::file("../link")`:                            {Unknown: "core::file"},
+		`core::file("../link")`:                            {Unknown: Reason{Text: "core::file"}},
 		`read_tfvars_file("../link")`:                      outside,
-		`read_tfvars_file("../ignored")`:                   {Unknown: "ignored"},
+		`read_tfvars_file("../ignored")`:                   {Unknown: Reason{Text: "ignored"}},
 		`join("", fileset("../..", "*"))`:                  outside,
 		`join("", fileset("..", "u*/*"))`:                  outside,
 		`join("", fileset("..", "lin?"))`:                  outside,
 		`join("", fileset("../.git", "*"))`:                outside,
 		`length(fileset("..", "ignore*"))`:                 {Text: "0"},
-		`local.a`:                                          {Unknown: "cycle"},
-		`read_terragrunt_config(".").terraform.source`:     {Unknown: "cycle"},
-		`local.deep200`:                                    {Unknown: "limit"},
-		`local.large60`:                                    {Unknown: "large"},
+		`local.a`:                                          {Unknown: Reason{Text: "cycle"}},
+		`read_terragrunt_config(".").terraform.source`:     {Unknown: Reason{Text: "cycle"}},
+		`local.deep200`:                                    {Unknown: Reason{Text: "limit"}},
+		`local.large60`:                                    {Unknown: Reason{Text: "large"}},
 	} {
 		text := "terraform {\nsource = " + expr + "\n}\n"
 		if strings.Contains(expr, "local.") {
@@ -191,7 +191,8 @@ func TestUnknown(t *testing.T) {
 		write(t, top, "unit/terragrunt.hcl", text)
 		u, err := portable(top, "unit")
 		must(t, err)
-		if u.Source.Text != want.Text || !strings.Contains(u.Source.Unknown, want.Unknown) || strings.Contains(u.Source.Unknown, secret) {
+		why := u.Source.Unknown.Text
+		if u.Source.Text != want.Text || !strings.Contains(why, want.Unknown.Text) || strings.Contains(why, secret) {
 			t.Errorf("%s is %+v, want %+v", expr, u.Source, want)
 		}
 	}
@@ -244,7 +245,7 @@ func TestLimits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			write(t, top, "unit/terragrunt.hcl", big+"}\nterraform {\nsource = try(md5(jsonencode("+expr+")), 1)\n}\n")
-			if u, err := portable(top, "unit"); err != nil || !strings.Contains(u.Source.Unknown, "limit") {
+			if u, err := portable(top, "unit"); err != nil || !strings.Contains(u.Source.Unknown.Text, "limit") {
 				t.Errorf("got %+v, %v", u.Source, err)
 			}
 		})

@@ -20,8 +20,8 @@ func hasDownloadHook(unit terragrunt.Unit) bool {
 }
 
 func mayHaveDownloadHook(unit terragrunt.Unit) bool {
-	isUnknown := func(command terragrunt.Value) bool { return command.Unknown != "" }
-	return hasDownloadHook(unit) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread != ""
+	isUnknown := func(command terragrunt.Value) bool { return command.Unknown.IsSet() }
+	return hasDownloadHook(unit) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread.IsSet()
 }
 
 // touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.

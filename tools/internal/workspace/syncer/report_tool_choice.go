@@ -229,7 +229,7 @@ func overruledBinaries(g gathered) (places []string) {
 		if err != nil { // reading the units has reported it
 			continue
 		}
-		if binary := cmp.Or(u.Binary.Text, u.Binary.Unknown); binary != "" && binary != string(g.Lock.Request.Tool) {
+		if binary := cmp.Or(u.Binary.Text, u.Binary.Unknown.Text); binary != "" && binary != string(g.Lock.Request.Tool) {
 			places = append(places, fmt.Sprintf("%s:%d", g.relative(u.Binary.File), u.Binary.Line))
 		}
 	}

@@ -22,13 +22,13 @@ func (s *remoteStack) hideWords(checkout string) {
 		return filepath.IsLocal(name) && !slices.ContainsFunc(s.Units, isInTemplate)
 	}
 	for dir, u := range s.units {
-		reasons := []*string{&u.Source.Unknown, &u.Version.Unknown, &u.Unread}
+		reasons := []*terragrunt.Reason{&u.Source.Unknown, &u.Version.Unknown, &u.Unread}
 		for i := range u.Generated {
 			g := &u.Generated[i]
 			reasons = append(reasons, &g.Path.Unknown, &g.IfExists.Unknown, &g.Contents.Unknown)
 		}
 		for _, reason := range reasons {
-			*reason = kindOfReason(*reason, isOfCheckout)
+			reason.Text = kindOfReason(*reason, isOfCheckout)
 		}
 		s.units[dir] = u
 	}
@@ -37,11 +37,11 @@ func (s *remoteStack) hideWords(checkout string) {
 		if !slices.ContainsFunc(s.Units, hasBlock) {
 			continue
 		}
-		sentence := blockLabel.ReplaceAllString(block.Unknown, `$1 "..."`)
+		sentence := blockLabel.ReplaceAllString(block.Unknown.Text, `$1 "..."`)
 		if start, reason, hasReason := strings.Cut(sentence, dependsOn); hasReason {
-			sentence = start + dependsOn + kindOfReason(reason, isOfCheckout)
+			sentence = start + dependsOn + kindOfReason(terragrunt.Reason{Kind: block.Unknown.Kind, Text: reason}, isOfCheckout)
 		}
-		s.Unread[i].Unknown = sentence
+		s.Unread[i].Unknown.Text = sentence
 	}
 }
 
@@ -53,15 +53,16 @@ var (
 	unknownCall = lazyregexp.New(`^\w+\(`) // the evaluator spells only the functions that it knows in this way
 	// reasonKind matches words of the evaluator's own.
 	reasonKind = lazyregexp.New(`^(dependency|feature|unit|stack|each|count)\b|^an error \((unknown function|unknown variable|[a-z ]+\)$)|` +
-		`^(a file outside the checkout|the location of the checkout|a value that is too large|the merged inputs|` + terragrunt.NoValues + `)`)
+		`^(a file outside the checkout|the location of the checkout|a value that is too large|the merged inputs)`)
 )
 
-// kindOfReason keeps what mistake, lacksValues and lacksParents look for.
-func kindOfReason(reason string, isOfCheckout func(name string) bool) string {
+// kindOfReason returns the text of a reason without the words of the template.
+func kindOfReason(whole terragrunt.Reason, isOfCheckout func(name string) bool) string {
+	reason := whole.Text
 	missing, kind := missingFile.FindStringSubmatch(reason), reasonKind.FindString(reason)
 	switch {
-	case reason == "":
-		return ""
+	case reason == "", whole.Kind == terragrunt.NoValues:
+		return reason
 	case missing != nil:
 		if isOfParents := missing[1] != ""; isOfParents || isOfCheckout(missing[2]) {
 			return reason
@@ -73,7 +74,7 @@ func kindOfReason(reason string, isOfCheckout func(name string) bool) string {
 		return strings.TrimSuffix(kind, ")") + ")"
 	case kind != "":
 		return kind
-	case mistake.MatchString(reason):
+	case whole.IsMistake():
 		return "an error (in the template or a file that it reads)"
 	}
 	return "an expression that cannot be evaluated"
