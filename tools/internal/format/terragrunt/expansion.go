@@ -12,7 +12,7 @@ import (
 // instance has the variable each or count for one element of an expansion.
 type instance map[string]result
 
-var tooManyInstances = unsupported(fmt.Sprintf("expands to more than %d instances", maxStackBlocks))
+var tooManyInstances = unsupported(fmt.Sprintf("expands to more than %d instances", maxStackBlocks)).unredacted()
 
 // expand returns the fields of each instance of a unit, stack or dependency block, or else the end of a sentence about the block.
 func (s *scope) expand(b block) (all []fields, reason Reason) {
@@ -27,7 +27,7 @@ func (s *scope) expand(b block) (all []fields, reason Reason) {
 	case len(f) == 1 && f["for_each"].expr != nil:
 		instances, reason = eachInstances(f["for_each"].evaluate())
 	default:
-		reason = mistake("needs either count or for_each in its expansion")
+		reason = mistake("needs either count or for_each in its expansion").unredacted()
 	}
 	for _, variables := range instances {
 		inner := *s
@@ -43,7 +43,7 @@ func countInstances(count Value) (all []instance, reason Reason) {
 	case count.Unknown.IsSet():
 		return nil, count.Unknown.After("depends on ")
 	case err != nil, n < 0:
-		return nil, mistake("needs a whole number, 0 or more, as its count")
+		return nil, mistake("needs a whole number, 0 or more, as its count").unredacted()
 	case n > maxStackBlocks:
 		return nil, tooManyInstances
 	}
@@ -54,7 +54,7 @@ func countInstances(count Value) (all []instance, reason Reason) {
 }
 
 func eachInstances(forEach result) (all []instance, reason Reason) {
-	wrongType := mistake("needs a map or a set of strings as its for_each")
+	wrongType := mistake("needs a map or a set of strings as its for_each").unredacted()
 	switch value, kind := forEach.value, forEach.value.Type(); {
 	case !value.IsKnown(), kind.IsSetType() && !value.IsWhollyKnown():
 		return nil, forEach.reason().After("depends on ")

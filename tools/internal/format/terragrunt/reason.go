@@ -9,6 +9,8 @@ import (
 type Reason struct {
 	Kind Kind
 	Text string // only for messages, such as get_env("VERSION")
+
+	redaction redaction
 }
 
 // Kind is what a caller may conclude from a Reason.
@@ -26,9 +28,9 @@ const (
 	OtherParents
 )
 
-func unsupported(text string) Reason { return Reason{Unsupported, text} }
+func unsupported(text string) Reason { return Reason{Kind: Unsupported, Text: text} }
 
-func mistake(text string) Reason { return Reason{Mistake, text} }
+func mistake(text string) Reason { return Reason{Kind: Mistake, Text: text} }
 
 // IsSet reports whether there is a reason.
 func (r Reason) IsSet() bool { return r != Reason{} }
@@ -36,24 +38,28 @@ func (r Reason) IsSet() bool { return r != Reason{} }
 // IsMistake reports whether a typo may be the cause.
 func (r Reason) IsMistake() bool { return r.Kind == Mistake || r.Kind == OtherParents }
 
-// After returns the reason as the end of a longer sentence.
-func (r Reason) After(start string) Reason { return Reason{r.Kind, start + r.Text} }
+// After returns the reason as the end of a longer sentence. Redacted keeps the start.
+func (r Reason) After(start string) Reason {
+	r.Text, r.redaction.start = start+r.Text, start+r.redaction.start
+	return r
+}
 
 // reasonError carries a Reason out of a function of the configuration.
-type reasonError struct{ Reason }
+type reasonError struct {
+	Reason
+	wrapped error // may be nil
+}
 
 func (e reasonError) Error() string { return e.Text }
-
-var errOtherParents = errors.New("only other directories have it above them")
+func (e reasonError) Unwrap() error { return e.wrapped }
 
 // ReasonOf returns the reason for an error of this package.
 func ReasonOf(err error) Reason {
 	carried, isCarried := errors.AsType[reasonError](err)
 	switch {
 	case isCarried:
-		return Reason{carried.Kind, err.Error()}
-	case errors.Is(err, errOtherParents):
-		return Reason{OtherParents, err.Error()}
+		carried.Text = err.Error()
+		return carried.Reason
 	case errors.Is(err, fs.ErrNotExist):
 		return mistake(err.Error())
 	}

@@ -28,7 +28,8 @@ func unknown(reason Reason) result { return result{cty.DynamicVal, []cause{{reas
 
 func (r result) reason() Reason {
 	if len(r.causes) == 0 {
-		return unsupported("a value that is too large (the limit is " + functions.Limits + "), or that a function cannot compute")
+		const tooLarge = "a value that is too large"
+		return unsupported(tooLarge + " (the limit is " + functions.Limits + "), or that a function cannot compute").redactedAs(tooLarge)
 	}
 	return r.causes[0].reason
 }
