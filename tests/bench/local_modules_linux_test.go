@@ -21,8 +21,8 @@ func BenchmarkLocalModules(b *testing.B) {
 		last          string
 		exitCode      int // 2: past a limit
 	}{
-		{"doubled", 7, 2, computed, 0}, {"doubled", 12, 2, computed, 0}, {"doubled", 13, 2, computed, 2},
-		{"tenfold", 3, 10, computed, 0}, {"tenfold", 4, 10, computed, 2},
+		{"doubled", 7, 2, computed, 0}, {"doubled", 12, 2, computed, 0}, {"doubled", 30, 2, computed, 0},
+		{"tenfold", 3, 10, computed, 0}, {"tenfold", 4, 10, computed, 0},
 		{"chain", 4, 1, literal, 0}, {"chain", 16, 1, literal, 0}, {"chain", 40, 1, literal, 0}, {"chain", 200, 1, literal, 2},
 	} {
 		b.Run(fmt.Sprintf("%s-%d", c.name, c.levels), func(b *testing.B) {

@@ -53,14 +53,18 @@ func (u *unknownCauses) add(s *scope, expr hcl.Expression) {
 		}
 	})
 	for _, sym := range hclfile.Symbols(expr) {
-		if u.seen[scopedSymbol{s, sym}] || s.lookUp(sym).IsWhollyKnown() {
-			continue
-		}
-		u.seen[scopedSymbol{s, sym}] = true
-		if definition, inScope := s.definitionOf(sym); definition != nil {
-			u.add(inScope, definition)
-		} else if sym.Kind == "var" {
-			u.lacksVariable = true
-		}
+		u.addSymbol(s, sym)
+	}
+}
+
+func (u *unknownCauses) addSymbol(s *scope, sym hclfile.Symbol) {
+	if u.seen[scopedSymbol{s, sym}] || s.lookUp(sym).IsWhollyKnown() {
+		return
+	}
+	u.seen[scopedSymbol{s, sym}] = true
+	if definition, inScope := s.definitionOf(sym); definition != nil {
+		u.add(inScope, definition)
+	} else if sym.Kind == "var" {
+		u.lacksVariable = true
 	}
 }

@@ -29,29 +29,30 @@ func TestLongChainOfLocalModulesIsRefused(t *testing.T) {
 func TestDoubledCallsAboveAComputedVersion(t *testing.T) {
 	t.Parallel()
 	const computed, literal = "var.v", `"1.0.0"`
+	const none, passed, unknown, distinct = "w = %d", "v = var.v\nw = %d", "v = var.unset\nw = %d", `v = "${var.v}-%d"`
+	thirtyLevels := slices.Repeat([]int{2}, 30)
 	for name, c := range map[string]struct {
-		widths                []int // how often each level calls the next
+		widths                []int  // how often each level calls the next
+		arguments             string // of those calls, with their number
 		version               string
 		wantCalls, wantErrors int
 	}{
-		"at the limit":       {[]int{maxRepeatedCalls + 1}, computed, maxRepeatedCalls + 1, 0},
-		"past the limit":     {[]int{maxRepeatedCalls + 2}, computed, 0, 1},
-		"many levels":        {slices.Repeat([]int{2}, 30), computed, 0, 1},
-		"few paths":          {slices.Repeat([]int{2}, 7), computed, 128, 0},
-		"three levels of 10": {[]int{10, 10, 10}, computed, 1000, 0},
-		"three levels of 20": {[]int{20, 20, 20}, computed, 8000, 0},
-		"four levels of 10":  {[]int{10, 10, 10, 10}, computed, 0, 1},
-		"twelve levels":      {slices.Repeat([]int{2}, 12), computed, 4096, 0},
-		"130 calls of 20":    {[]int{130, 20}, computed, 2600, 0},
-		"a literal":          {slices.Repeat([]int{2}, 30), literal, 1, 0},
-		"one wide level":     {[]int{300}, computed, 300, 0},
-		"a repeated chain":   {[]int{2, 1, 1, 1, 1, 1, 1, 1, 1}, computed, 2, 0},
+		"at the limit":     {[]int{maxRepeatedCalls + 1}, distinct, computed, maxRepeatedCalls + 1, 0},
+		"past the limit":   {[]int{maxRepeatedCalls + 2}, distinct, computed, 0, 1},
+		"many values":      {thirtyLevels, distinct, computed, 0, 1},
+		"few values":       {slices.Repeat([]int{2}, 7), distinct, computed, 128, 0},
+		"130 calls of 20":  {[]int{130, 20}, passed, computed, 1, 0},
+		"130 values":       {[]int{130, 10}, distinct, computed, 1300, 0},
+		"a default":        {thirtyLevels, none, computed, 1, 0},
+		"one value":        {thirtyLevels, passed, computed, 1, 0},
+		"an unknown value": {thirtyLevels, unknown, computed, 0, 0},
+		"a literal":        {thirtyLevels, distinct, literal, 1, 0},
 	} {
 		var files strings.Builder
 		for level, width := range c.widths {
-			fmt.Fprintf(&files, "-- l%d/main.tf --\n", level)
+			fmt.Fprintf(&files, "-- l%d/main.tf --\nvariable \"v\" { default = \"1.0.0\" }\n", level)
 			for i := range width {
-				fmt.Fprintf(&files, "module \"c%d\" { source = \"../l%d\" }\n", i, level+1)
+				fmt.Fprintf(&files, "module \"c%d\" {\nsource = \"../l%d\"\n%s\n}\n", i, level+1, fmt.Sprintf(c.arguments, i))
 			}
 		}
 		fmt.Fprintf(&files, "-- l%d/main.tf --\nvariable \"v\" { default = \"1.0.0\" }\n", len(c.widths))
@@ -67,5 +68,49 @@ func TestDoubledCallsAboveAComputedVersion(t *testing.T) {
 		if place := fmt.Sprintf("l%d/main.tf:4", len(c.widths)); c.wantErrors > 0 && !strings.Contains(fmt.Sprint(d.Errors), place) {
 			t.Errorf("%s: the errors %q do not name the version at %s", name, d.Errors, place)
 		}
+	}
+}
+
+// The second call of inner repeats the first, so it is not read. middle depends on its variable all the same.
+func TestReusedReadingKeepsTheVersionsOfLaterCalls(t *testing.T) {
+	t.Parallel()
+	dir := write(t, `
+module "a" {
+  source = "./inner"
+  v      = "1.0.0"
+}
+module "b" {
+  source = "./middle"
+  given  = "1.0.0"
+}
+module "c" {
+  source = "./middle"
+  given  = "2.0.0"
+}
+module "d" {
+  source = "./middle"
+  given  = "2.0.0"
+}
+-- middle/main.tf --
+variable "given" {}
+locals { v = var.given }
+module "inner" {
+  source = "../inner"
+  v      = local.v
+}
+-- inner/main.tf --
+variable "v" {}
+module "net" {
+  source  = "acme/net/aws"
+  version = var.v
+}
+`)
+	o := Options{Tool: provider.Terraform, Base: dir, Remote: func(RemoteCall) *Remote { return nil }}
+	var got []string
+	for _, call := range ReadAll([]Job{{Dir: dir, Options: o}})[0].Calls {
+		got = append(got, call.Address+" "+call.Version)
+	}
+	if want := []string{"module.a.module.net 1.0.0", "module.c.module.inner.module.net 2.0.0"}; !slices.Equal(got, want) {
+		t.Errorf("got the calls %q, want %q", got, want)
 	}
 }
