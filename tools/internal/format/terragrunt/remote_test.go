@@ -48,7 +48,7 @@ func TestRemoteTemplateHasTheLimitsOfATrackedUnit(t *testing.T) {
 	})
 	sourceOf := func(expression string) string {
 		e := NewEvaluator(top, nil)
-		e.Tracked = map[string]bool{filepath.Join(top, "tracked"): true} // the stack file is new
+		e.Tracked = NewTrackedFiles(top, []string{"tracked"}) // the stack file is new
 		e.FindRemote = func(r *Remote) error {
 			r.Template = &fact.Template{Files: map[string]string{
 				"terragrunt.hcl": "terraform {\nsource = " + expression + "\n}\n",

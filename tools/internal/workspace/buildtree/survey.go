@@ -24,12 +24,14 @@ import (
 // The walk skips all others. A label can still name one of them, and Tree.Dir then walks the whole workspace after all.
 //
 // Outside the requirements, the survey does not even list a tracked directory unless Git tracks a file of Terraform in it or below it. That
-// does not hold for a workspace with Terragrunt or with our rules, because a unit, a root or a provider can be declared anywhere.
+// does not hold for a workspace with our rules, a stack file or the directive tf:terragrunt, because a root, a provider, a template or a
+// locked unit can then be anywhere.
 
 var (
 	// addressingWords occur in our directives and loads, and in any macro that may declare a root.
 	addressingWords = []string{"tf:", "module =", "module=", "gazelle:follow"}
 	ourRules        = lazyregexp.New(`tf_(module|root_module|provider)\b`)
+	unitsDirective  = lazyregexp.New(`tf[:_]\s*terragrunt`)
 
 	// Other rules begin with tf_ too, such as TensorFlow's tf_cc_test. So that prefix counts only before the names of our rules and
 	// targets, and in a comment, which may be a misspelled directive.
@@ -51,21 +53,22 @@ type survey struct {
 	listed Patterns // the directories that are listed whatever Git tracks there
 
 	related       map[string]bool
+	unlisted      map[string]bool
 	untracked     []string // files and directories, whose own directory is tracked
 	untrackedDirs []string
 	ignored       map[string]bool // nil until the tracked directories are listed
 
-	hasTerragrunt bool
-	hasRules      bool
-	isInadequate  bool
-	buffer        []byte
+	readsAnyUnit bool // also outside the requirements
+	hasRules     bool
+	isInadequate bool
+	buffer       []byte
 }
 
 // findRelated returns a survey. That has no related directories if all have to be walked.
 func findRelated(ctx context.Context, o Options, tracked trackedFiles) (s *survey, err error) {
 	if r := o.OnlyFor; r != nil && len(tracked.names) > 0 {
 		s, err = takeSurvey(ctx, o.Dir, *r, tracked)
-		if err == nil && (s.hasTerragrunt || s.hasRules) && !s.listed.Match(".") {
+		if err == nil && (s.readsAnyUnit || s.hasRules) && !s.listed.Match(".") {
 			s, err = takeSurvey(ctx, o.Dir, Requirements{append(Patterns{"."}, r.Patterns...), r.Paths}, tracked)
 		}
 		if err != nil || !s.isInadequate {
@@ -80,6 +83,7 @@ func findRelated(ctx context.Context, o Options, tracked trackedFiles) (s *surve
 func takeSurvey(ctx context.Context, top string, r Requirements, tracked trackedFiles) (s *survey, err error) {
 	s = &survey{
 		top: top, listed: slices.Concat(r.Patterns, findSubmodules(top)), related: map[string]bool{".": true}, buffer: make([]byte, 256<<10),
+		unlisted: map[string]bool{},
 	}
 	for _, name := range slices.Concat(s.listed, r.Paths) {
 		s.relate(name)
@@ -131,6 +135,8 @@ func (s *survey) enter(dir string, tracked trackedFiles) {
 		}
 	case isUntracked, s.related[dir], s.listed.Match(dir), tracked.mayHaveTerraform():
 		s.list(dir, tracked)
+	default:
+		s.unlisted[dir] = true
 	}
 }
 
@@ -138,13 +144,14 @@ func (s *survey) examine(dir, base string) {
 	switch {
 	case filekind.MayBeTerraform(base):
 		s.relate(dir)
-		s.hasTerragrunt = s.hasTerragrunt || filekind.IsUnitFile(base) || base == filekind.StackFile
+		s.readsAnyUnit = s.readsAnyUnit || base == filekind.StackFile
 	case base == inventory.FileName:
 		s.hasRules = true
 	case slices.Contains(fsutil.BuildFiles, base):
 		if text, err := s.read(dir + "/" + base); err != nil || MayAddressUs(text) {
 			s.relate(dir)
 			s.hasRules = s.hasRules || ourRules.Match(text)
+			s.readsAnyUnit = s.readsAnyUnit || unitsDirective.Match(text)
 			s.isInadequate = s.isInadequate || beyondSurvey.Match(text)
 		}
 	}

@@ -69,13 +69,15 @@ func TestSurveyFindsWhatTheWholeWalkFinds(t *testing.T) {
 		added    Files
 		isSeen   bool // src/web/new/deep, which is untracked
 	}{
-		"all":                {all, nil, true},
-		"many ignored files": {all, manyIgnored, true},
-		"nested repository":  {all, Files{"src/web/lib/.git/HEAD": "", "src/web/lib/app/main.tf": ""}, true},
-		"only updates":       {all, Files{"src/BUILD.bazel": "# gazelle:generation_mode update_only\n"}, true},
-		"TensorFlow's rules": {all, Files{"src/java/a/BUILD.bazel": `tf_cc_test(name = "a", deps = ["//core:tf_ops"])`}, true},
-		"narrow":             {infra, nil, false},
-		"narrow with a unit": {infra, Files{"infra/unit/terragrunt.hcl": "", "infra/unit/files/a.txt": ""}, true},
+		"all":                       {all, nil, true},
+		"many ignored files":        {all, manyIgnored, true},
+		"nested repository":         {all, Files{"src/web/lib/.git/HEAD": "", "src/web/lib/app/main.tf": ""}, true},
+		"only updates":              {all, Files{"src/BUILD.bazel": "# gazelle:generation_mode update_only\n"}, true},
+		"TensorFlow's rules":        {all, Files{"src/java/a/BUILD.bazel": `tf_cc_test(name = "a", deps = ["//core:tf_ops"])`}, true},
+		"narrow":                    {infra, nil, false},
+		"narrow with a unit":        {infra, Files{"infra/unit/terragrunt.hcl": "", "infra/unit/files/a.txt": ""}, false},
+		"narrow with a stack":       {infra, Files{"infra/stack/terragrunt.stack.hcl": ""}, true},
+		"narrow with the directive": {infra, Files{"src/BUILD.bazel": "# tf:terragrunt\n"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newMonorepo(t)
@@ -107,8 +109,15 @@ func TestSurveyWithAUnitFindsAllThatGitIgnores(t *testing.T) {
 	Check(t, err)
 	expectEqual(t, "Git ignores a file in .terraform", true, want["docs/.terraform/A.class"])
 	for _, only := range []*buildtree.Requirements{nil, {Patterns: buildtree.Patterns{"."}}, {Patterns: buildtree.Patterns{"infra"}}} {
-		got, err := load(c, only).IgnoredInRepository(c.Context())
+		tree := load(c, only)
+		got, unlisted, err := tree.IgnoredInRepository(c.Context())
 		Check(t, err)
+		isNarrow := only != nil && !only.Patterns.Match(".")
+		expectEqual(t, "docs is unlisted", isNarrow, unlisted["docs"])
+		if isNarrow {
+			got, err = tree.SearchIgnored(c.Context())
+			Check(t, err)
+		}
 		expectEqual(t, fmt.Sprint(only), want, got)
 	}
 }

@@ -46,6 +46,7 @@ type Tree struct {
 
 	// With Options.OnlyFor; see survey.go.
 	related  map[string]bool // the directories that are walked, as the disk spells them; nil for all
+	unlisted map[string]bool // the topmost directories that the survey has not listed
 	hasRules bool
 	whole    func() *Tree
 }
