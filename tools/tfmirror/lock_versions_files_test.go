@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -231,4 +232,17 @@ func TestCheckNamesTheVersionThatTheMirrorLacks(t *testing.T) {
 	w.upgrade("net:1.2.0", "--root=//dev")
 	w.git("checkout", "providers.json")
 	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{sourceNamed("net") + " 1.2.0": 1})
+}
+
+func TestReportShowsOneOfTwoCallsLeavingTheirVersion(t *testing.T) {
+	w := newAheadTeam(t)
+	w.write("dev/second.tf", moduletest.Call("second", sourceNamed("net"), "~> 1.0"))
+	w.commit()
+	w.write("dev/second.tf", moduletest.Call("second", sourceNamed("net"), "1.0.0"))
+	for _, args := range [][]string{nil, {"--check", "--base=HEAD", "--forbid-downgrade"}} {
+		got := (&lockHistory{team: w}).run(args...)
+		if d := got.Diff; got.Code != 0 || len(d) != 1 || d[0].Root != "dev" || d[0].Old != "1.1.0" || d[0].New != "1.0.0" {
+			t.Errorf("%q exits with %d and reports %+v, want 0 and dev's change from 1.1.0 to 1.0.0", args, got.Code, d)
+		}
+	}
 }

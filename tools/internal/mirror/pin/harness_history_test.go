@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -182,7 +183,12 @@ func (c *commit) state(named pin.Moves, present tfversions.Book) *pin.State {
 		f.Book = nil
 	}
 	f.Lacks = func(dir string) bool { return c.lacks(moves.Former(dir)) }
+	f.ReadCommitted = c.readMainTF
 	return pin.NewState(f, nil)
+}
+
+func (c *commit) readMainTF(name string) []byte {
+	return []byte(c.directories[path.Dir(name)].mainTF())
 }
 
 // currentMerge returns the merge that is in progress or at HEAD, or nil.

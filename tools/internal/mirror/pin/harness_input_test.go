@@ -71,6 +71,9 @@ func (r *repository) gather(o options) pin.Input {
 		}
 		return r.head.facts
 	}
+	if r.head != nil {
+		files.ReadCommitted = r.head.readMainTF
+	}
 	manifest := r.manifest()
 	files.Facts = files.PlainCommits(manifest).Over(r.facts)
 	in := pin.Input{

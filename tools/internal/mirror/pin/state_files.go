@@ -43,6 +43,10 @@ type Files struct {
 	// Lacks reports whether the commit has no such directory or unit. It may be nil, and then nothing is missing.
 	Lacks func(dir string) bool
 
+	// ReadCommitted returns a file of the commit, or of the last commit if these are the files of the working tree. The result is empty if
+	// that file is unavailable. The function may be nil.
+	ReadCommitted func(name string) []byte
+
 	// HeadFacts returns the facts of the last commit. Only the working tree has this function, and it may be nil there too.
 	HeadFacts func() fact.Facts
 }

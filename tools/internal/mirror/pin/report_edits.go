@@ -1,0 +1,168 @@
+package pin
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// A block stands for all calls that share its version. If prod has net 1.1.0, and then also 1.0.0, the blocks do not say whether a call is
+// new or has been downgraded. What the call said before does: the baseline's commit has the former module block, and its facts have the
+// calls inside the former version of a remote module. This file only serves reports, and selects nothing.
+
+// callHistory finds what the calls of a target had in a baseline.
+type callHistory struct {
+	from, to *State
+	target   *Target
+}
+
+// leftBlock returns the block that a call had before its source or constraint was edited. It looks for one only if the directory has
+// several versions of the module, before or after.
+func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok bool) {
+	dir := h.target.LockDir()
+	if len(h.blocks(h.from, call))+len(h.blocks(h.to, call)) <= 2 || h.from.Book[dir].Parts().Equal(h.to.Book[dir].Parts()) {
+		return b, false
+	}
+	if former, ok := h.formerArguments(call); ok && !isSameCall(former, argumentsOf(call)) {
+		return h.blockFor(call, former)
+	}
+	return b, false
+}
+
+// leftVersions returns the versions that edited calls had, of those that share the site of a use.
+func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
+	if use.Kind != Module {
+		return nil
+	}
+	listed := h.from.listed(h.target, use) // a target's list takes precedence over its blocks
+	for _, other := range filter(uses.of(use.Source), func(other Use) bool { return siteOf(other.Call) == siteOf(use.Call) }) {
+		if b, ok := h.leftBlock(other.Call); ok && (len(listed) == 0 || slices.Contains(listed, b.Version)) {
+			versions = append(versions, b.Version)
+		}
+	}
+	return versions
+}
+
+// blocks returns the current blocks of a call's module, for all its versions or refs.
+func (h callHistory) blocks(s *State, call config.RemoteCall) tfversions.Blocks {
+	source := h.sourceOf(call.Source).Package
+	all := s.Book[h.target.LockDir()].All()
+	if hasVersions(source) {
+		all = s.Book[h.target.LockDir()].OfTarget(h.target.section(), source)
+	}
+	return all.Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Repository() == withoutQuery(source) })
+}
+
+// blockFor returns the baseline's block for a call with other arguments.
+func (h callHistory) blockFor(call config.RemoteCall, m fact.Module) (b tfversions.Block, ok bool) {
+	source, site := h.sourceOf(m.Source).Package, call.Site
+	if !isBlockSite(site) {
+		site = config.UnitSite(m.Version)
+	}
+	allows := func(version string) bool {
+		return !hasVersions(source) || ParseModule(m.Source, m.Version, h.from.Tool).Allows(version)
+	}
+	return soleBlock(h.blocks(h.from, call).Find(source, site, allows))
+}
+
+// formerArguments returns the source and constraint that a call had.
+func (h callHistory) formerArguments(call config.RemoteCall) (m fact.Module, ok bool) {
+	if call.IsNested {
+		return h.formerNestedCall(call)
+	}
+	had, has := h.blocks(h.from, call), h.blocks(h.to, call)
+	start := strings.LastIndex("."+call.Address, ".module.")
+	if _, isNamed := h.namedBlock(call); isNamed || start < 0 || had.Equal(has) || h.from.ReadCommitted == nil {
+		return m, false
+	}
+	file := path.Join(h.to.MirrorDir, call.File)
+	text := h.from.ReadCommitted(path.Join(h.from.Moves.Former(path.Dir(file)), path.Base(file)))
+	if m, ok = config.LiteralCall(text, file, strings.TrimPrefix(call.Address[start:], "module.")); !ok {
+		return m, false
+	}
+	// The working tree may have locked the edit since the last commit. The directory then neither gains nor loses a version of this call.
+	before, _ := h.blockFor(call, m)
+	isPresent := func(b tfversions.Block) bool {
+		return b.Source == h.sourceOf(call.Source).Package && (!hasVersions(b.Source) || b.Version == call.Found.Version)
+	}
+	isFormer := func(b tfversions.Block) bool { return b.Source == before.Source && b.Version == before.Version }
+	return m, !slices.ContainsFunc(had, isPresent) || !slices.ContainsFunc(has, isFormer)
+}
+
+// formerNestedCall compares the calls in the two versions of a call's parent. Facts do not name them, so an edit shows only if the parent
+// loses exactly one call of the module, and gains exactly one.
+func (h callHistory) formerNestedCall(call config.RemoteCall) (m fact.Module, ok bool) {
+	parent, ok := h.formerBlock(*call.Parent)
+	if !ok {
+		return m, false
+	}
+	name := parent.Source
+	if hasVersions(name) {
+		name += "/" + parent.Version
+	} else if parent.Version != "" && parent.Version != revisionOf(h.from.Facts, name) {
+		name = module.AtCommit(name, parent.Version)
+	}
+	former, _, _ := h.from.Facts.ModuleCalls(name, h.sourceOf(call.Parent.Source).Subdir, h.from.Tool) // locking reports a malformed fact
+	isIn := func(all []fact.Module, m fact.Module) bool {
+		return slices.ContainsFunc(all, func(other fact.Module) bool { return isSameCall(m, other) })
+	}
+	if isIn(former.Modules, argumentsOf(call)) {
+		return argumentsOf(call), true
+	}
+	onlyIn := func(one, other []fact.Module) []fact.Module {
+		return filter(one, func(m fact.Module) bool {
+			a, b := h.sourceOf(m.Source), h.sourceOf(call.Source)
+			return withoutQuery(a.Package) == withoutQuery(b.Package) && a.Subdir == b.Subdir && !isIn(other, m)
+		})
+	}
+	lost, gained := onlyIn(former.Modules, call.Parent.Found.Modules), onlyIn(call.Parent.Found.Modules, former.Modules)
+	if len(lost) != 1 || len(gained) != 1 {
+		return m, false
+	}
+	return lost[0], true
+}
+
+// formerBlock returns the block that a call had, whether or not it was edited.
+func (h callHistory) formerBlock(call config.RemoteCall) (tfversions.Block, bool) {
+	if had := h.blocks(h.from, call); len(had) == 1 && len(h.blocks(h.to, call)) == 1 {
+		return soleBlock(had)
+	}
+	if b, ok := h.namedBlock(call); ok {
+		return b, true
+	}
+	if former, ok := h.formerArguments(call); ok {
+		return h.blockFor(call, former)
+	}
+	return h.blockFor(call, argumentsOf(call))
+}
+
+// namedBlock returns the baseline's block of a registry module that names the module block of a call.
+func (h callHistory) namedBlock(call config.RemoteCall) (tfversions.Block, bool) {
+	isNamed := func(b tfversions.Block) bool {
+		return hasVersions(b.Source) && isBlockSite(call.Site) && b.Names(call.Site)
+	}
+	return soleBlock(h.blocks(h.from, call).Where(isNamed))
+}
+
+func (h callHistory) sourceOf(text string) module.Source {
+	return sourceOf(sourceQuestion{text, h.from.Tool})
+}
+
+// soleBlock returns the only block of a list, unless a conflict leaves its version open.
+func soleBlock(all tfversions.Blocks) (b tfversions.Block, ok bool) {
+	if len(all) != 1 || all[0].Rival != "" {
+		return b, false
+	}
+	return all[0], true
+}
+
+func argumentsOf(call config.RemoteCall) fact.Module {
+	return fact.Module{Source: call.Source, Version: call.Version}
+}
+
+func isSameCall(a, b fact.Module) bool { return a.Source == b.Source && a.Version == b.Version }
