@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -89,6 +90,12 @@ func TestEditedKeyInFreshCheckout(t *testing.T) {
 
 	p.rule("address", url+"/new", "")
 	p.forget()
+	p.stdin = encode(step.Request{Action: step.Plan})
+	_, out, err := p.run(step.Command)
+	if want := encode(step.Response{Failed: true, Explained: []string{url + "/old"}}); err == nil || !strings.Contains(out, want) {
+		t.Errorf("the step has ended with %v, and printed:\n%s\nwant %s", err, out, want)
+	}
+	p.stdin = ""
 	p.stops(backend.ErrBypassedState, "plan", "-out=refused.tfplan")
 	if fsutil.Exists("refused.tfplan") {
 		t.Error("the refused plan is left")

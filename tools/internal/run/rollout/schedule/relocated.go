@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -47,7 +48,7 @@ func (root *Root) leftStates() []inventory.Left {
 
 // needsExplanation reports whether a root has failed with a new address, and its log does not name the ways on.
 func (root *Root) needsExplanation() bool {
-	return root.Former != nil && !root.Former.Uncertain && !strings.Contains(root.log, root.Former.Declaration())
+	return root.Former != nil && !root.Former.Uncertain && !slices.Contains(root.plan.Explained, root.Former.Location())
 }
 
 // checkRelocation fails a root that has just been planned, if it has exchanged states with another. It returns the explanation.

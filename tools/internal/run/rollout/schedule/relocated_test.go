@@ -1,11 +1,14 @@
 package schedule
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"testing"
 
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -57,6 +60,24 @@ func TestAdvisedMigration(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestFailedPlanExplainsANewAddressOnce(t *testing.T) {
+	former := deployment.Former{Label: "//old:tf", State: stateaddr.Address{Backend: "s3", Location: "b/old"}}
+	for explained, isAdded := range map[string]bool{"b/old": false, "b/other": true} {
+		response, err := json.Marshal(step.Response{Failed: true, Explained: []string{explained}})
+		must(t, err)
+		launcher := t.TempDir() + "/launcher"
+		testtools.WriteScript(t, launcher, fmt.Sprintf("#!/bin/sh\necho '%s'\nexit 1\n", response))
+		r := planned(t, step.Response{})
+		root := r.Roots[0]
+		root.Former = &deployment.Relocation{Former: former}
+		r.Launchers = map[string]string{root.Label: launcher}
+		log := (&round{Rollout: r, states: &stateCache{}}).plan(t.Context(), root)
+		if root.Status != summary.Failed || (log != "") != isAdded {
+			t.Errorf("%s: got %s, and the log %q", explained, root.Status, log)
 		}
 	}
 }

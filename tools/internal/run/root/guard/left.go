@@ -98,7 +98,7 @@ func (g *Plans) checkLeft(ctx context.Context, p Plan) error {
 			stops = append(stops, fmt.Errorf("%w: %s", backend.ErrBypassedState, g.explain(l, place.address, f)))
 		case warn:
 			b.Target.Say("Warning: %s starts from an empty state, and may continue %s, which had %s. %s\nTo silence this, add to the root: %s",
-				label, l.Label, place.address, f.describe(), l.Former().Declaration())
+				label, l.Label, place.address, f.describe(), g.offerToAbandon(l))
 		case goOn:
 		}
 	}
@@ -176,12 +176,21 @@ func (g *Plans) explain(l inventory.Left, address stateaddr.Address, f finding) 
 	} else {
 		lines = append(lines, stateaddr.MigrationAdvice(label, address, b.Address()))
 	}
-	return strings.Join(append(lines, startAnew(l, label)), "\n")
+	return strings.Join(append(lines, g.startAnew(l, label)), "\n")
 }
 
-func startAnew(l inventory.Left, label string) string {
-	return fmt.Sprintf("To start anew and leave the former resources alone, add to %s:\n    %s,", label, l.Former().Declaration())
+func (g *Plans) startAnew(l inventory.Left, label string) string {
+	return fmt.Sprintf("To start anew and leave the former resources alone, add to %s:\n    %s,", label, g.offerToAbandon(l))
 }
+
+// offerToAbandon returns the attribute with which a message about a left state ends, and records the state for Explained.
+func (g *Plans) offerToAbandon(l inventory.Left) string {
+	g.explained = append(g.explained, l.Former().Location())
+	return l.Former().Declaration()
+}
+
+// Explained returns the left states for which a warning or an error has named the ways on, each as abandoned_states names it.
+func (g *Plans) Explained() []string { return g.explained }
 
 // withOtherVariables returns a left state that may be the target's present one, and whose root had other generated variables.
 func (g *Plans) withOtherVariables() *inventory.Left {
@@ -209,5 +218,5 @@ func (g *Plans) checkVariables(p Plan) error {
 	}
 	return fmt.Errorf("%w: %s would destroy or replace resources. It may continue %s, for which sync had generated other tfvars.\n"+
 		"If it does: %s\nIf it does not, add to %[2]s:\n    %[5]s,", backend.ErrBypassedState, label, l.Label,
-		g.recorded().Current().MoveCommand(l.Entry, label), l.Former().Declaration())
+		g.recorded().Current().MoveCommand(l.Entry, label), g.offerToAbandon(*l))
 }

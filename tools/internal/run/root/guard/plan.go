@@ -19,6 +19,8 @@ type Plans struct {
 	modules  []config.Record
 	recorded func() *neighbors.Recorded
 	sharer   func() *neighbors.Sharer
+
+	explained []string // see Explained
 }
 
 // NewPlans reads nothing yet. The backend must be initialized before a method is called.
