@@ -114,3 +114,25 @@ module "net" {
 		t.Errorf("got the calls %q, want %q", got, want)
 	}
 }
+
+func TestErrorsKeepTheirPlacesApart(t *testing.T) {
+	requires := func(constraint string) string {
+		return fmt.Sprintf("terraform {\n  required_providers {\n    x = { source = \"acme/x\", version = %q }\n  }\n}\n", constraint)
+	}
+	files, call := "-- lib/main.tf --\n"+requires(">= 2.0"), "module \"m\" { source = \"../lib\" }\n"
+	files += "-- a/main.tf --\n" + requires("~> 1.0") + call
+	files += "-- b/other.tf --\n\n" + requires("~> 1.0") + call
+	files += "-- c/main.tf --\n" + requires("~> 1.5") + call
+	top := write(t, files)
+	read := func(dir string) *Directory {
+		return ReadAll([]Job{{Dir: filepath.Join(top, dir), Options: Options{Tool: provider.Terraform, Base: top}}})[0]
+	}
+	a, b, c := read("a"), read("b"), read("c")
+	if len(a.Errors) != 1 || a.GistOfErrors() != b.GistOfErrors() || a.GistOfErrors() == c.GistOfErrors() {
+		t.Fatalf("the errors %q have the gist %q; the others have %q and %q", a.Errors, a.GistOfErrors(), b.GistOfErrors(), c.GistOfErrors())
+	}
+	want := "infra/" + a.Errors[0]
+	if a.PrefixErrors("infra"); a.Errors[0] != want {
+		t.Errorf("got %q, want %q", a.Errors[0], want)
+	}
+}

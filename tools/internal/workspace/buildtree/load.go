@@ -3,7 +3,6 @@ package buildtree
 import (
 	"context"
 	"path"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -83,10 +82,7 @@ func (t *Tree) SetRead(d *Directory, read *config.Directory) {
 	for i, call := range read.Local {
 		read.Local[i].File, read.Local[i].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
 	}
-	for i, text := range read.Errors {
-		name, rest, _ := strings.Cut(text, ":")
-		read.Errors[i] = path.Join(base, name) + ":" + rest
-	}
+	read.PrefixErrors(base)
 	for i, p := range read.Paths {
 		read.Paths[i].File, read.Paths[i].Name = path.Join(base, p.File), path.Join(base, p.Name)
 	}

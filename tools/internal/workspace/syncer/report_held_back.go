@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,6 +21,7 @@ type HeldBack struct {
 	Reason  string   `json:"reason"`
 	Places  []string `json:"places,omitempty"` // see pin.Obstacle
 
+	Gist      string      `json:"-"` // Reason without the lines that it names, if any
 	Failure   *fact.Error `json:"-"` // that Reason is from, if any
 	IsProblem bool        `json:"-"` // the report's Problems have the Reason too
 }
@@ -39,7 +41,7 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 	}
 	var warnings, problems []string
 	for _, h := range holds {
-		held := HeldBack{Source: module.Shown(h.Source), Version: h.Version, Reason: h.Reason, Places: h.Places}
+		held := HeldBack{Source: module.Shown(h.Source), Version: h.Version, Reason: h.Reason, Gist: h.Gist, Places: h.Places}
 		if h.Dir != "" {
 			held.Dirs = []string{h.Dir}
 		}
@@ -59,6 +61,7 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 
 // hold adds an element to HeldBack, or its directories and places to an equal one.
 func (r *LockReport) hold(next HeldBack) {
+	next.Gist = printable.Message(cmp.Or(next.Gist, next.Reason))
 	next.Reason = printable.Message(next.Reason)
 	i := slices.IndexFunc(r.HeldBack, func(h HeldBack) bool {
 		return h.Source == next.Source && h.Version == next.Version && h.Reason == next.Reason
