@@ -6,6 +6,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
+// Inventory is the name of the file in which sync records the root modules, beside MODULE.bazel.
+const Inventory = "tf_inventory.json"
+
 // Names of what tools keep among the sources: their own directories, and state and plans.
 var (
 	toolFile   = lazyregexp.New(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$|^locked\.tfversions$`)

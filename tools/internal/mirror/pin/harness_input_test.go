@@ -9,15 +9,15 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // options are the flags of a run.
 type options struct {
 	upgrade pin.Upgrade
-	moved   []inventory.Move
+	moved   []moved.Move
 	deleted []string
 	prune   bool
 	refresh bool
@@ -43,7 +43,7 @@ func (r *repository) parseFlags(flags string) (o options) {
 			o.upgrade.Like = append(o.upgrade.Like, value)
 		case name == "--moved":
 			from, to, _ := strings.Cut(value, "=")
-			o.moved = append(o.moved, inventory.Move{From: from, To: to})
+			o.moved = append(o.moved, moved.Move{From: from, To: to})
 		case name == "--deleted":
 			o.deleted = append(o.deleted, value)
 		case flag == "--prune":
@@ -106,7 +106,7 @@ func (t tree) manifest() *fact.Request {
 	return m
 }
 
-func movesOf(named []inventory.Move, targets []*pin.Target) pin.Moves {
+func movesOf(named []moved.Move, targets []*pin.Target) pin.Moves {
 	present := map[string]bool{}
 	for _, t := range targets {
 		present[t.Dir], present[t.LockDir()] = true, true

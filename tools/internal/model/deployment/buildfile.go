@@ -6,7 +6,8 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -36,11 +37,11 @@ func CallsIn(pkg, text string, isFile func(name string) bool) (calls []Written) 
 	if err != nil {
 		return nil
 	}
-	split := func(label string) (dir, name string) { return Split(label, pkg) }
+	split := func(label string) (dir, name string) { return bazellabel.Split(label, pkg) }
 	for _, call := range file.Rules(kind) {
 		written := Written{Attribute: call.Attr, Split: split, IsFile: isFile, Mark: environment.MarkOfCall(call)}
 		if name := call.ExplicitName(); name != "" {
-			written.Label = Label(pkg, name)
+			written.Label = bazellabel.Of(pkg, name)
 		}
 		calls = append(calls, written)
 	}

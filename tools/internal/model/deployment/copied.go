@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -38,7 +39,7 @@ func (e *Evaluator) StateFiles(all []*Evaluated) (files []StateFile) {
 		if isFixed := root.Workspace != "" || len(root.BackendFiles)+len(root.BackendConfig) > 0; isFixed {
 			continue
 		}
-		backend := root.State.Backend().In(filepath.Join(e.checkout, Package(root.Label)))
+		backend := root.State.Backend().In(filepath.Join(e.checkout, bazellabel.Package(root.Label)))
 		for _, workspace := range namesIn(backend.Config.Text("workspace_dir")) { // the user may select any
 			files = append(files, StateFile{root.Label, fsutil.Relative(e.checkout, backend.StateFile(workspace))})
 		}

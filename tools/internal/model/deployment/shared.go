@@ -7,6 +7,7 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
@@ -74,7 +75,7 @@ func (e *Evaluator) AreAliases(a, b Deployment) bool {
 	if a.Module != b.Module {
 		return false
 	}
-	areNeighbors := Package(a.Label) == Package(b.Label)
+	areNeighbors := bazellabel.Package(a.Label) == bazellabel.Package(b.Label)
 	if areNeighbors {
 		a.Env, b.Env = nil, nil
 	}

@@ -7,8 +7,9 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // Written is a call of tf_root_module in a BUILD file.
@@ -54,7 +55,7 @@ func (w Written) upstream() (labels []string) {
 	}
 	for _, label := range written {
 		if dir, name := w.Split(label); dir != "" {
-			label = Label(dir, name)
+			label = bazellabel.Of(dir, name)
 		}
 		labels = append(labels, label)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -48,7 +49,7 @@ func (l Left) LocalFile(checkout, label string) string {
 	if old := fsutil.Absolute(checkout, filepath.FromSlash(l.State.Location)); fsutil.Exists(old) {
 		return old
 	}
-	return fsutil.Absolute(filepath.Join(checkout, deployment.Package(label)), filepath.FromSlash(l.WrittenLocation()))
+	return fsutil.Absolute(filepath.Join(checkout, bazellabel.Package(label)), filepath.FromSlash(l.WrittenLocation()))
 }
 
 // IsAbandoned reports whether abandoned_states names the state. A local one outside the checkout may also have its absolute path.
@@ -76,7 +77,7 @@ func (l Left) MayHaveResources(checkout string, v Inventory) bool {
 // HasOtherVariables reports whether a root of the same name in another directory has got other generated variables. If it has the left
 // state, it was moved without its BUILD file, and these would change its resources.
 func (l Left) HasOtherVariables(root Entry) bool {
-	isNamesake := root.Label != l.Label && deployment.Name(root.Label) == deployment.Name(l.Label)
+	isNamesake := root.Label != l.Label && bazellabel.Name(root.Label) == bazellabel.Name(l.Label)
 	return isNamesake && !l.IsOwn && len(l.Values.Variables) > 0 && !maps.Equal(l.Values.Variables, root.Values.Variables)
 }
 

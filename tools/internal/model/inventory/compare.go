@@ -3,7 +3,8 @@ package inventory
 import (
 	"slices"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
@@ -61,13 +62,13 @@ func (r *record) isFree() bool { return r.takenBy == "" && len(r.claimedBy) == 0
 
 // admits reports whether a root may continue a record without being told to. A rule that was left over may have its environment again.
 func (r *record) admits(root Root) bool {
-	isBack := root.HasRule && !r.IsOwn && r.Module == root.Module && deployment.Name(r.Label) == deployment.Name(root.Label)
+	isBack := root.HasRule && !r.IsOwn && r.Module == root.Module && bazellabel.Name(r.Label) == bazellabel.Name(root.Label)
 	return !r.isLeft || isBack || slices.Contains(r.ContinuedBy, root.Label)
 }
 
 // mayHaveMoved reports whether a left state names a root of another package. A new root under its label may then be an unrelated one.
 func (r *record) mayHaveMoved() bool {
-	return slices.ContainsFunc(r.ContinuedBy, func(label string) bool { return deployment.Package(label) != deployment.Package(r.Label) })
+	return slices.ContainsFunc(r.ContinuedBy, func(label string) bool { return bazellabel.Package(label) != bazellabel.Package(r.Label) })
 }
 
 // isReturnOf reports whether a root without a rule is the one that a left state has lost.
@@ -80,14 +81,14 @@ func (r *record) isReturnOf(root Root) bool {
 	}
 	// dev was removed while another stack was added, and is back with its address. It is another root only if its whole directory may have
 	// moved: no environment has stayed, and one of its name has appeared elsewhere.
-	isSibling := func(label string) bool { return deployment.Package(label) == deployment.Package(r.Label) }
-	isNamesake := func(label string) bool { return deployment.Name(label) == deployment.Name(r.Label) }
+	isSibling := func(label string) bool { return bazellabel.Package(label) == bazellabel.Package(r.Label) }
+	isNamesake := func(label string) bool { return bazellabel.Name(label) == bazellabel.Name(r.Label) }
 	hasStayed := slices.ContainsFunc(r.ContinuedBy, isSibling) || !slices.ContainsFunc(r.ContinuedBy, isNamesake)
 	return hasStayed && root.HasAddress(r.State)
 }
 
 // Compare takes the steps of the package comment. The error is about a move that names nothing.
-func Compare(old Inventory, roots []Root, moves []Move) (*Comparison, error) {
+func Compare(old Inventory, roots []Root, moves []moved.Move) (*Comparison, error) {
 	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*record{}}
 	for _, e := range old.Roots {
 		c.own[e.Label] = &record{Left: Left{Entry: e}}
@@ -218,7 +219,7 @@ func (c *Comparison) matchByRule(records []*record) {
 	for _, root := range c.roots {
 		if m, isDecided := c.Matches[root.Label]; m.Kind == Same {
 			stays[m.Entry.spelling()] = true
-		} else if pkg := deployment.Package(root.Label); !isDecided && !root.HasRule {
+		} else if pkg := bazellabel.Package(root.Label); !isDecided && !root.HasRule {
 			withoutRule[pkg] = append(withoutRule[pkg], root)
 		}
 	}
@@ -226,7 +227,7 @@ func (c *Comparison) matchByRule(records []*record) {
 	for _, g := range groups {
 		mayBeCopy := g.wouldChange()
 		for _, r := range g.records {
-			for _, root := range withoutRule[deployment.Package(r.Label)] {
+			for _, root := range withoutRule[bazellabel.Package(r.Label)] {
 				if (mayBeCopy || root.Label == r.Label) && c.mayHaveStayed(root, r) {
 					g.roots = append(g.roots, root)
 				}

@@ -8,15 +8,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
 // at returns the entry of a root whose directive has generated its key.
 func at(label, key string) Entry {
 	return Entry{
-		Label: label, Module: deployment.Package(label), State: stateaddr.Address{Backend: "s3", Location: "b/" + key, Workspace: "default"},
+		Label: label, Module: bazellabel.Package(label), State: stateaddr.Address{Backend: "s3", Location: "b/" + key, Workspace: "default"},
 		Values: environment.Values{BackendConfig: map[string]string{"key": key}},
 	}
 }
@@ -29,12 +31,12 @@ func inBlock(label, key string) Entry {
 }
 
 func local(label string) Entry {
-	dir := deployment.Package(label)
+	dir := bazellabel.Package(label)
 	return Entry{Label: label, Module: dir, State: stateaddr.Address{Backend: "local", Location: dir + "/terraform.tfstate"}}
 }
 
 func unknown(label string) Entry {
-	return Entry{Label: label, Module: deployment.Package(label), State: stateaddr.Address{Backend: "s3"}}
+	return Entry{Label: label, Module: bazellabel.Package(label), State: stateaddr.Address{Backend: "s3"}}
 }
 
 // root is a Root with the entry that sync would write for it if it were new.
@@ -59,11 +61,11 @@ type result struct {
 }
 
 // sync gives a root the values of the entry that it continues, unless that is its own and its rule is there.
-func sync(t *testing.T, old Inventory, roots []root, moved ...string) (Inventory, result) {
+func sync(t *testing.T, old Inventory, roots []root, flags ...string) (Inventory, result) {
 	t.Helper()
-	var moves []Move
-	for _, text := range moved {
-		move, err := ParseMove(text)
+	var moves []moved.Move
+	for _, text := range flags {
+		move, err := moved.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -228,11 +230,11 @@ func TestInvalidMoves(t *testing.T) {
 	}
 	old := Inventory{Roots: []Entry{db}, Left: []Left{left("old"), left("older")}}
 	for _, text := range []string{"", "db", "=db", "db=", "//db:prod=//db", "//typo:prod=//db:prod", "//db:prod=//typo:prod", "typo=db", "db=db"} {
-		move, err := ParseMove(text)
+		move, err := moved.Parse(text)
 		if err == nil {
-			_, err = Compare(old, []Root{{Entry: db, HasRule: true}}, []Move{move})
+			_, err = Compare(old, []Root{{Entry: db, HasRule: true}}, []moved.Move{move})
 		}
-		if !errors.Is(err, ErrMove) {
+		if !errors.Is(err, moved.ErrInvalid) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}

@@ -10,13 +10,14 @@ import (
 	"os"
 	"path/filepath"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // FileName is the name of the file, beside MODULE.bazel.
-const FileName = "tf_inventory.json"
+const FileName = filekind.Inventory
 
 const version = 1
 
@@ -168,7 +169,7 @@ func (v Inventory) check() error {
 }
 
 func checkLabel(text string) error {
-	if pkg := deployment.Package(text); text != deployment.Label(pkg, deployment.Name(text)) || !fs.ValidPath(pkg) {
+	if pkg := bazellabel.Package(text); text != bazellabel.Of(pkg, bazellabel.Name(text)) || !fs.ValidPath(pkg) {
 		return fmt.Errorf("%q is not a label such as //stacks/db:prod", text)
 	}
 	return nil

@@ -29,9 +29,10 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
@@ -104,7 +105,7 @@ func addressOf(root *deployment.Evaluated) stateaddr.Address {
 	}
 	checkout := root.Context.Checkout
 	written := root.State.Backend()
-	file := written.In(filepath.Join(checkout, deployment.Package(root.Label))).StateFile(a.Workspace)
+	file := written.In(filepath.Join(checkout, bazellabel.Package(root.Label))).StateFile(a.Workspace)
 	a.Location = filepath.ToSlash(file)
 	if !filepath.IsAbs(written.StateFile(a.Workspace)) {
 		a.Location = fsutil.Relative(checkout, file)
@@ -231,7 +232,7 @@ func (e Entry) WrittenLocation() string {
 	if e.State.Backend != tfcli.Local || !e.State.IsKnown() || path.IsAbs(e.State.Location) {
 		return e.State.Location
 	}
-	return fsutil.Relative(filepath.FromSlash(deployment.Package(e.Label)), filepath.FromSlash(e.State.Location))
+	return fsutil.Relative(filepath.FromSlash(bazellabel.Package(e.Label)), filepath.FromSlash(e.State.Location))
 }
 
 // place is an address in the form in which the code gives it, for comparison.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -25,7 +25,7 @@ func (v Inventory) Format() []byte {
 	var roots, left []string
 	for i, e := range v.Roots {
 		text := rootLines(e)
-		if i > 0 && deployment.Package(e.Label) != deployment.Package(v.Roots[i-1].Label) {
+		if i > 0 && bazellabel.Package(e.Label) != bazellabel.Package(v.Roots[i-1].Label) {
 			text = "\n" + text
 		}
 		roots = append(roots, text)

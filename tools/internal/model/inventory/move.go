@@ -1,81 +1,51 @@
 package inventory
 
 import (
-	"errors"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/moved"
 )
 
-// ErrMove says that a value of --moved cannot be followed.
-var ErrMove = errors.New("invalid --moved")
-
-// Move is a value of --moved: two labels, or the directories of two packages. The location of a left state can stand for its label.
-type Move struct{ From, To string }
-
-// ParseMove reads OLD=NEW.
-func ParseMove(text string) (Move, error) {
-	i := strings.LastIndex(text, "=//") // a location may have = too
-	if i < 0 {
-		i = strings.Index(text, "=")
-	}
-	if i <= 0 || i == len(text)-1 {
-		return Move{}, fmt.Errorf("%w: %q. Expected OLD=NEW, such as //db:prod=//db:live for a root or //db=//pg for a package", ErrMove, text)
-	}
-	m := Move{From: text[:i], To: text[i+1:]}
-	if m.isOfRoot() {
-		m.To = "//" + strings.TrimPrefix(m.To, "//")
-		return m, nil
-	}
-	if strings.Contains(m.From, ":") {
-		return Move{}, fmt.Errorf("%w: %q. Name two roots, or two packages", ErrMove, text)
-	}
-	return Move{From: path.Clean(strings.TrimPrefix(m.From, "//")), To: path.Clean(strings.TrimPrefix(m.To, "//"))}, nil
-}
-
-func (m Move) isOfRoot() bool { return strings.Contains(m.To, ":") }
-
-func (c *Comparison) matchNamed(m Move) error {
+func (c *Comparison) matchNamed(m moved.Move) error {
 	count := 0
 	for _, root := range c.open() {
 		from := m.From
-		if !m.isOfRoot() {
-			from = deployment.Label(m.From, deployment.Name(root.Label))
+		if !m.IsOfRoot() {
+			from = bazellabel.Of(m.From, bazellabel.Name(root.Label))
 		}
-		if root.Label != m.To && deployment.Package(root.Label) != m.To {
+		if root.Label != m.To && bazellabel.Package(root.Label) != m.To {
 			continue
 		}
 		switch records := c.named(from, root); {
 		case len(records) > 1:
-			return fmt.Errorf("%w: %s has had several states. Name one of them:%s", ErrMove, from, choices(records, root.Label))
+			return fmt.Errorf("%w: %s has had several states. Name one of them:%s", moved.ErrInvalid, from, choices(records, root.Label))
 		case len(records) == 1:
 			c.give(records[0], root, Named)
 			count++
-		case m.isOfRoot():
-			return fmt.Errorf("%w: %s has no record or left state %s", ErrMove, FileName, from)
+		case m.IsOfRoot():
+			return fmt.Errorf("%w: %s has no record or left state %s", moved.ErrInvalid, FileName, from)
 		}
 	}
 	switch {
 	case count > 0:
 		return nil
-	case m.isOfRoot():
-		return fmt.Errorf("%w: sync finds no root %s, or it is named twice", ErrMove, m.To)
+	case m.IsOfRoot():
+		return fmt.Errorf("%w: sync finds no root %s, or it is named twice", moved.ErrInvalid, m.To)
 	case !c.mayMeanState(m): // it names a unit, a shared module or a parent, or has been followed already
 		return nil
 	}
 	return fmt.Errorf("%w: no root in %s has the name of one that %s lists in %s. To move a root to another name, give both labels",
-		ErrMove, m.To, FileName, m.From)
+		moved.ErrInvalid, m.To, FileName, m.From)
 }
 
 // mayMeanState reports whether the old package of a move has a record, or the new one has a root that could continue a state.
-func (c *Comparison) mayMeanState(m Move) bool {
-	hasRoot := slices.ContainsFunc(c.roots, func(root Root) bool { return deployment.Package(root.Label) == m.To })
+func (c *Comparison) mayMeanState(m moved.Move) bool {
+	hasRoot := slices.ContainsFunc(c.roots, func(root Root) bool { return bazellabel.Package(root.Label) == m.To })
 	return slices.ContainsFunc(slices.Concat(c.entries, c.left), func(r *record) bool {
 		hasLabel := func(root Root) bool { return root.Label == r.Label }
-		return deployment.Package(r.Label) == m.From || hasRoot && (r.isLeft || !slices.ContainsFunc(c.roots, hasLabel))
+		return bazellabel.Package(r.Label) == m.From || hasRoot && (r.isLeft || !slices.ContainsFunc(c.roots, hasLabel))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -116,12 +117,12 @@ func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, sel
 	hasNewRoot := map[string]bool{}
 	for _, e := range all {
 		if _, existed := before.Addresses[e.Label]; !existed {
-			hasNewRoot[deployment.Package(e.Label)] = true
+			hasNewRoot[bazellabel.Package(e.Label)] = true
 		}
 	}
 	return slices.DeleteFunc(all, func(e *deployment.Evaluated) bool {
 		hasLostFiles := selected.Change != nil && selected.Change.HasLostFiles(e.Deployment)
-		return hasLostFiles || hasNewRoot[deployment.Package(e.Label)] && selected.IsRetired(e.Label)
+		return hasLostFiles || hasNewRoot[bazellabel.Package(e.Label)] && selected.IsRetired(e.Label)
 	})
 }
 

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -51,7 +51,7 @@ func (p *project) stateSetting(name string) string {
 }
 
 func (p *project) moveTo(dir string) {
-	p.must(os.Rename(deployment.Package(p.Label), dir))
+	p.must(os.Rename(bazellabel.Package(p.Label), dir))
 	p.runIn(dir)
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -28,8 +29,8 @@ func (p *project) rule(setting, value, attributes string) {
 		p.BackendConfig = tfcli.Settings{setting: value}
 		attributes += fmt.Sprintf("backend_config = {%q: %q}", setting, value)
 	}
-	text := fmt.Sprintf("tf_root_module(name = %q, module = \":m\", %s)\n", deployment.Name(p.Label), attributes)
-	p.write(deployment.Package(p.Label)+"/BUILD", text)
+	text := fmt.Sprintf("tf_root_module(name = %q, module = \":m\", %s)\n", bazellabel.Name(p.Label), attributes)
+	p.write(bazellabel.Package(p.Label)+"/BUILD", text)
 }
 
 func (p *project) git(args ...string) {

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // module reads files as "PATH NAME=VALUE…; …". The value of key is the state.

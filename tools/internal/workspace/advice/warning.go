@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // List joins texts, each once. It may leave some out.

@@ -8,9 +8,9 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/moduledata"
 	"rules_tf_mirror/tools/internal/workspace/review"
@@ -30,7 +30,7 @@ type Options struct {
 
 	HasOtherMirrorJSON bool // tf.download names several files, so the lock target has no default
 
-	Moves    []inventory.Move
+	Moves    []moved.Move
 	IsCheck  bool // nothing is written
 	OnlyPins bool // Repin follows, instead of Generate
 

@@ -12,7 +12,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bmatcuk/doublestar/v4"
 
-	"rules_tf_mirror/tools/internal/model/typo"
+	"rules_tf_mirror/tools/internal/format/typo"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"rules_tf_mirror/tools/internal/format/filekind"
-	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
@@ -145,7 +144,7 @@ func (s *survey) examine(dir, base string) {
 	case filekind.MayBeTerraform(base):
 		s.relate(dir)
 		s.readsAnyUnit = s.readsAnyUnit || base == filekind.StackFile
-	case base == inventory.FileName:
+	case base == filekind.Inventory:
 		s.hasRules = true
 	case slices.Contains(fsutil.BuildFiles, base):
 		if text, err := s.read(dir + "/" + base); err != nil || MayAddressUs(text) {

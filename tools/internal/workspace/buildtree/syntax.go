@@ -9,8 +9,8 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/bmatcuk/doublestar/v4"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // MappedKind applies map_kind directives. load is empty if there is none.
@@ -205,7 +205,7 @@ func (d Directory) WithFile(f *rule.File) *Directory {
 }
 
 // Label returns the label of a target in the package.
-func (d *Directory) Label(name string) string { return deployment.Label(d.Path, name) }
+func (d *Directory) Label(name string) string { return bazellabel.Of(d.Path, name) }
 
 // Absolute returns a label that is written in the directory's package in one form. An invalid one stays as it is.
 func (d *Directory) Absolute(text string) string {
@@ -221,7 +221,7 @@ func (d *Directory) SplitLabel(text string) (dir, name string) {
 	if text == "" { // the attribute is missing or computed
 		return "", ""
 	}
-	return deployment.Split(text, d.Pkg(), d.Config.RepoName)
+	return bazellabel.Split(text, d.Pkg(), d.Config.RepoName)
 }
 
 // MergeList updates one attribute of a rule in the directory's file.

@@ -10,7 +10,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 

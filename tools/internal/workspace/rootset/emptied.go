@@ -3,8 +3,8 @@ package rootset
 import (
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 )
 

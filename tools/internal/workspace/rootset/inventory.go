@@ -8,9 +8,10 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -103,7 +104,7 @@ func (s *Set) unreadRoots(old inventory.Inventory) (roots []inventory.Root, err 
 		if err != nil {
 			return nil, err
 		}
-		if pkg := deployment.Package(e.Label); isHidden(pkg) || mayDeclare(s.tree, pkg, deployment.Name(e.Label)) {
+		if pkg := bazellabel.Package(e.Label); isHidden(pkg) || mayDeclare(s.tree, pkg, bazellabel.Name(e.Label)) {
 			roots = append(roots, inventory.Root{Entry: inventory.Entry{Label: e.Label}, IsUnread: true})
 		}
 	}

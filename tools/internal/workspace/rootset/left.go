@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
@@ -103,7 +104,7 @@ func likelyRoots(l inventory.Left, newRoots []string) []string {
 	if l.IsOwn {
 		return l.ContinuedBy
 	}
-	namesakes := slices.DeleteFunc(slices.Clone(newRoots), func(label string) bool { return deployment.Name(label) != deployment.Name(l.Label) })
+	namesakes := slices.DeleteFunc(slices.Clone(newRoots), func(label string) bool { return bazellabel.Name(label) != bazellabel.Name(l.Label) })
 	if len(namesakes) > 0 {
 		return namesakes
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	. "rules_tf_mirror/tools/internal/workspace/workspacetest"
 )
@@ -209,7 +210,7 @@ func (s *sequence) deployments() map[string]string {
 	all := map[string]string{}
 	for dir, envs := range s.stacks {
 		for _, env := range envs {
-			all[deployment.Label(dir, env)] = s.Read(dir + "/" + env + ".tfvars")
+			all[bazellabel.Of(dir, env)] = s.Read(dir + "/" + env + ".tfvars")
 		}
 	}
 	return all
@@ -217,7 +218,7 @@ func (s *sequence) deployments() map[string]string {
 
 // deploy syncs until nothing is asked any more, and applies.
 func (s *sequence) deploy() {
-	var moves []inventory.Move
+	var moves []moved.Move
 	for run := 0; run == 0 || len(moves) > 0; run++ {
 		if run > 5 {
 			s.fail("the answers lead nowhere")
@@ -233,7 +234,7 @@ func (s *sequence) deploy() {
 	s.Commit()
 }
 
-func (s *sequence) syncInClone(moves []inventory.Move) {
+func (s *sequence) syncInClone(moves []moved.Move) {
 	if s.commitsEdits {
 		s.Commit()
 	}
@@ -247,7 +248,7 @@ func (s *sequence) syncInClone(moves []inventory.Move) {
 }
 
 // answerSync gives each contested entry to the root that has its deployment.
-func (s *sequence) answerSync() (moves []inventory.Move) {
+func (s *sequence) answerSync() (moves []moved.Move) {
 	v, deployments := s.Inventory(), s.deployments()
 	for _, e := range v.Contests() {
 		for _, label := range e.ClaimedBy {
@@ -259,15 +260,15 @@ func (s *sequence) answerSync() (moves []inventory.Move) {
 	return moves
 }
 
-func (s *sequence) parseMove(command string) inventory.Move {
+func (s *sequence) parseMove(command string) moved.Move {
 	_, text, _ := strings.Cut(command, "--moved=")
-	move, err := inventory.ParseMove(text)
+	move, err := moved.Parse(text)
 	Check(s.T, err)
 	return move
 }
 
 // apply runs each root as a plan would decide. It returns the answers to the stops.
-func (s *sequence) apply() (moves []inventory.Move) {
+func (s *sequence) apply() (moves []moved.Move) {
 	v, deployments := s.Inventory(), s.deployments()
 	for _, label := range slices.Sorted(maps.Keys(deployments)) {
 		name, entry := deployments[label], v.Find(label)

@@ -9,10 +9,10 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/deployment/committed"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"

@@ -1,6 +1,7 @@
 package rootset
 
 import (
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
@@ -8,7 +9,7 @@ import (
 
 // Options say how roots are compared with their past.
 type Options struct {
-	Moves    []inventory.Move
+	Moves    []moved.Move
 	Prune    bool // drop providers that root modules no longer require
 	OnlyPins bool // Repin follows, instead of Settle
 }

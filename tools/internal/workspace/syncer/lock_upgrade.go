@@ -10,14 +10,14 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/typo"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/typo"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
@@ -36,7 +36,7 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	for _, pattern := range slices.Concat(roots, like) {
 		rest := strings.TrimPrefix(pattern, "-")
 		pattern = strings.TrimSuffix(pattern, rest) + strings.TrimLeft(rest, "@") // as in @//db:prod
-		patterns = append(patterns, deployment.AbsolutePattern(pattern, filepath.ToSlash(dir)))
+		patterns = append(patterns, bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)))
 	}
 	o.Upgrade.Roots, o.Upgrade.Like = slices.Clip(patterns[:len(roots)]), patterns[len(roots):]
 	for _, text := range upgrades {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/filekind"
@@ -152,11 +153,11 @@ func (r Rename) String() string {
 func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
 	moves, renames = []Move{}, []Rename{}
 	for _, old := range slices.Sorted(maps.Keys(continued)) {
-		move := Move{deployment.Package(old), deployment.Package(continued[old])}
+		move := Move{bazellabel.Package(old), bazellabel.Package(continued[old])}
 		if move.From != move.To && !slices.Contains(moves, move) {
 			moves = append(moves, move)
 		}
-		if deployment.Name(old) != deployment.Name(continued[old]) {
+		if bazellabel.Name(old) != bazellabel.Name(continued[old]) {
 			renames = append(renames, Rename{old, continued[old]})
 		}
 	}

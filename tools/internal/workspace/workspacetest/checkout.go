@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -80,11 +81,11 @@ func (c *Checkout) Replace(name, old, now string) {
 }
 
 // Sync takes values of --moved. It returns the warnings and errors, and checks that a second run would write nothing.
-func (c *Checkout) Sync(moved ...string) string {
+func (c *Checkout) Sync(flags ...string) string {
 	c.Helper()
-	var moves []inventory.Move
-	for _, text := range moved {
-		move, err := inventory.ParseMove(text)
+	var moves []moved.Move
+	for _, text := range flags {
+		move, err := moved.Parse(text)
 		Check(c.T, err)
 		moves = append(moves, move)
 	}

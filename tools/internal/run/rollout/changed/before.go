@@ -10,6 +10,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/deployment/committed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -93,15 +94,15 @@ func (c *Change) formerDeployments(
 }
 
 // allTargets returns the pattern for the package of a label.
-func allTargets(label string) string { return deployment.Label(deployment.Package(label), "*") }
+func allTargets(label string) string { return bazellabel.Of(bazellabel.Package(label), "*") }
 
 // describeWritten describes a root that has a literal name in the revision's BUILD file.
 func (c *Change) describeWritten(ctx context.Context, label string, g *graph.Graph, revision *committed.Revision) deployment.Deployment {
-	dir := deployment.Package(label)
-	split := func(text string) (pkg, name string) { return deployment.Split(text, dir, c.pins.ownNames...) }
+	dir := bazellabel.Package(label)
+	split := func(text string) (pkg, name string) { return bazellabel.Split(text, dir, c.pins.ownNames...) }
 	for _, file := range buildFiles(c.path(dir)) {
 		parsed := parseStarlark(file, c.before(ctx, file))
-		call := parsed.RuleNamed(deployment.Name(label))
+		call := parsed.RuleNamed(bazellabel.Name(label))
 		if call == nil {
 			continue
 		}
@@ -113,7 +114,7 @@ func (c *Change) describeWritten(ctx context.Context, label string, g *graph.Gra
 			break
 		}
 		d := deployment.Written{Label: label, Attribute: call.Attr, Split: split, IsFile: revision.Has}.Describe()
-		if module := g.Rules[deployment.Label(split(call.AttrString("module")))]; module != nil && g.Rules[label] != nil {
+		if module := g.Rules[bazellabel.Of(split(call.AttrString("module")))]; module != nil && g.Rules[label] != nil {
 			if module == g.Module(g.Rules[label]) { // its configuration need not be in the directory of its package
 				d.Module = g.Describe(g.Rules[label], c.options.Tool).Module
 			}

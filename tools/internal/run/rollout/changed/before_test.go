@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
@@ -69,7 +70,7 @@ func TestAddressesBefore(t *testing.T) {
 		t.Errorf("addresses: %v", before.Addresses)
 	}
 	for label, address := range before.Addresses {
-		if address.Location != "b/"+deployment.Package(label) {
+		if address.Location != "b/"+bazellabel.Package(label) {
 			t.Errorf("%s had %s", label, address)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -88,7 +88,7 @@ func (c *Change) sharedDefinition(dir string) string {
 // rootDefinition returns the BUILD file of a root if the root's own rule has changed.
 func (c *Change) rootDefinition(label string) string {
 	for _, file := range buildFiles(path.Join(c.workspace, graph.Package(label))) {
-		if c.edits[file][deployment.Name(label)] {
+		if c.edits[file][bazellabel.Name(label)] {
 			return file
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -172,7 +172,7 @@ func isSynced(rule *graph.Rule, kind, prefix string) bool {
 	if rule == nil || rule.Kind != kind {
 		return false
 	}
-	name := deployment.Name(rule.Label)
+	name := bazellabel.Name(rule.Label)
 	return name == prefix || strings.HasPrefix(name, prefix+".")
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -51,7 +51,7 @@ func (c *Change) findShrunkPackages() {
 
 // labelFile returns the file that a label in another file names. It is empty for another repository.
 func (c *Change) labelFile(label, in string) string {
-	dir, name := deployment.Split(label, fsutil.Relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
+	dir, name := bazellabel.Split(label, fsutil.Relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
 	if dir == "" {
 		return ""
 	}
@@ -141,14 +141,14 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 		literal := 0
 		for _, rule := range parseStarlark(file, read(file)).Rules(graph.RootKind) {
 			if name := rule.ExplicitName(); name != "" {
-				roots, literal = append(roots, deployment.Label(pkg, name)), literal+1
+				roots, literal = append(roots, bazellabel.Of(pkg, name)), literal+1
 			}
 		}
 		const inLoad = 1
 		mentions := strings.Count(read(file), graph.RootKind)
 		if mentions > 0 && (literal == 0 || mentions > literal+inLoad) ||
 			slices.ContainsFunc(c.withLoads([]string{file}, read, loads)[1:], mentionsRoots) {
-			computed = append(computed, deployment.Label(pkg, "*"))
+			computed = append(computed, bazellabel.Of(pkg, "*"))
 		}
 	}
 	return roots, computed

@@ -10,6 +10,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
@@ -81,7 +82,7 @@ func (g *Graph) moduleDirectory(root *Rule, tool provider.Tool) string {
 		return path.Clean(dir)
 	}
 	if label := root.Attribute("module").Text; strings.HasPrefix(label, "//") && g.Rules[label] == nil {
-		return deployment.Package(label)
+		return bazellabel.Package(label)
 	}
 	return ""
 }

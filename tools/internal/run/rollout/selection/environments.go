@@ -10,8 +10,8 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
@@ -21,7 +21,7 @@ func (s *Selection) checkout() environment.Checkout { return environment.Checkou
 // replaced returns the selected roots that stand beside generated environments. Only the BUILD file has the comments that tell.
 func (s *Selection) replaced() (labels []string) {
 	for _, label := range s.Labels {
-		if s.checkout().IsReplaced(deployment.Package(label), deployment.Name(label)) {
+		if s.checkout().IsReplaced(bazellabel.Package(label), bazellabel.Name(label)) {
 			labels = append(labels, label)
 		}
 	}
@@ -30,7 +30,7 @@ func (s *Selection) replaced() (labels []string) {
 
 // IsRetired reports whether a root was generated for an environment that no directive describes any more.
 func (s *Selection) IsRetired(label string) bool {
-	return s.checkout().IsRetired(deployment.Package(label), deployment.Name(label))
+	return s.checkout().IsRetired(bazellabel.Package(label), bazellabel.Name(label))
 }
 
 // warnOfUnsynced names the environments of some packages that have files, but no root yet. No selection has them.
@@ -50,7 +50,7 @@ func (s *Selection) warnOfUnsynced(ctx context.Context, packages []string) {
 	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
 		for _, e := range environment.Unsynced(path.Clean(pkg), buildFile, s.checkout().List) {
 			if len(e.OwnFiles) > 0 && !slices.ContainsFunc(e.OwnFiles, isUnavailable) {
-				labels = append(labels, fmt.Sprintf("%s (%s)", deployment.Label(pkg, e.Target), e.OwnFiles[0]))
+				labels = append(labels, fmt.Sprintf("%s (%s)", bazellabel.Of(pkg, e.Target), e.OwnFiles[0]))
 				s.unsyncedFiles = append(s.unsyncedFiles, e.OwnFiles...)
 			}
 		}
@@ -74,8 +74,8 @@ func (s *Selection) usesFile(file string) bool {
 
 // hasKeptOrder reports whether `# keep` says that a root's after is complete, as it does to sync.
 func (s *Selection) hasKeptOrder(label string) bool {
-	name := deployment.Name(label)
-	for _, r := range s.checkout().BuildFile(deployment.Package(label)).Rules {
+	name := bazellabel.Name(label)
+	for _, r := range s.checkout().BuildFile(bazellabel.Package(label)).Rules {
 		if comments := r.AttrComments("after"); r.Name() == name && comments != nil {
 			return rule.ShouldKeep(&build.Ident{Comments: *comments})
 		}

@@ -11,9 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
@@ -112,7 +113,7 @@ func packagesOf(labels []string) (packages []string) {
 func (c Criteria) absolutePatterns(workspace string) (patterns []string) {
 	dir, _ := filepath.Rel(workspace, c.Caller)
 	for _, pattern := range c.Patterns {
-		patterns = append(patterns, deployment.AbsolutePattern(pattern, filepath.ToSlash(dir)))
+		patterns = append(patterns, bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)))
 	}
 	return patterns
 }
@@ -122,7 +123,7 @@ func (c Criteria) rootsBeside(ctx context.Context, bazel *graph.Bazel) string {
 	var packages []string
 	for _, pattern := range c.absolutePatterns(bazel.Workspace) {
 		if strings.HasPrefix(pattern, "//") && !strings.Contains(pattern, "...") {
-			packages = append(packages, deployment.Label(deployment.Package(pattern), "all"))
+			packages = append(packages, bazellabel.Of(bazellabel.Package(pattern), "all"))
 		}
 	}
 	if len(packages) == 0 {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/root/backend"
@@ -67,7 +67,7 @@ func distance(l inventory.Left, label string) int {
 	switch {
 	case l.IsOwn:
 		return 0
-	case deployment.Name(l.Label) == deployment.Name(label):
+	case bazellabel.Name(l.Label) == bazellabel.Name(label):
 		return 1
 	}
 	return 2

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -64,7 +65,7 @@ func (g *Plans) locate(l inventory.Left) leftPlace {
 // localFile returns the file of a local left state. For a selected workspace, it assumes the default workspace_dir.
 func localFile(l inventory.Left, b *backend.Binding, isSelected bool) string {
 	if isSelected {
-		dir := filepath.Join(deployment.Package(l.Label), tfcli.LocalDefaults["workspace_dir"])
+		dir := filepath.Join(bazellabel.Package(l.Label), tfcli.LocalDefaults["workspace_dir"])
 		l.State.Location = fsutil.Relative(".", filepath.Join(dir, backend.Workspace(b.Target), tfcli.DefaultState))
 	}
 	return l.LocalFile(b.Checkout, b.Target.Label)

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -57,7 +57,7 @@ func FollowDirectory(t *target.Root) error {
 	if t.IsDeclared() || len(targets) == 0 {
 		return nil
 	}
-	last, isListed := targets[deployment.Name(t.Label)]
+	last, isListed := targets[bazellabel.Name(t.Label)]
 	if hasOwnStore := backend.OwnNote(t).HasRun() || backend.HasSelected(t); hasOwnStore {
 		if !isListed || last.Label == t.Label || last.Choice == choiceOf(t) {
 			return nil
@@ -92,20 +92,20 @@ func (targets directoryTargets) ofRenamed(t *target.Root) directoryTarget {
 
 // isStillThere tells a copy from a move. Another directory may have taken the place of a moved one.
 func isStillThere(checkout, label string) bool {
-	_, targets := readDirectory(filepath.Join(checkout, deployment.Package(label)))
-	return targets[deployment.Name(label)].Label == label && mayExist(checkout, label)
+	_, targets := readDirectory(filepath.Join(checkout, bazellabel.Package(label)))
+	return targets[bazellabel.Name(label)].Label == label && mayExist(checkout, label)
 }
 
 // NoteDirectory updates the target's line in the file of its directory, and drops those that it has taken over.
 func NoteDirectory(t *target.Root) error {
 	file, targets := readDirectory(t.Package)
-	name, own := deployment.Name(t.Label), directoryTarget{Label: t.Label, Module: moduleOf(t), Choice: choiceOf(t)}
+	name, own := bazellabel.Name(t.Label), directoryTarget{Label: t.Label, Module: moduleOf(t), Choice: choiceOf(t)}
 	if t.IsUpstream || targets[name] == own || own.Choice == "" && targets[name].Label == "" {
 		return nil
 	}
 	delete(targets, name)
 	for other, last := range targets {
-		if last.Choice == own.Choice && !mayExist(t.Checkout, deployment.Label(deployment.Package(t.Label), other)) {
+		if last.Choice == own.Choice && !mayExist(t.Checkout, bazellabel.Of(bazellabel.Package(t.Label), other)) {
 			delete(targets, other)
 		}
 	}

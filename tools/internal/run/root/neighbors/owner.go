@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
@@ -35,7 +36,7 @@ func LastOwner(t *target.Root, address stateaddr.Address) string {
 		isWritten[e.Label] = e.State.Address.IsKnown()
 	}
 	for _, store := range t.Store.Others() {
-		label := deployment.Label(store.Package(), store.TargetName())
+		label := bazellabel.Of(store.Package(), store.TargetName())
 		last, hasRun := runOf(t, store)
 		isCurrent := hasRun && !(last.isDeclared && isWritten[label])
 		if isCurrent && addressIn(t, last.dir, last.backend, last.workspace).Same(address) && mayExist(t.Checkout, label) {
@@ -61,7 +62,7 @@ func ownerAmong(t *target.Root, roots []deployment.Deployment, address stateaddr
 }
 
 func addressOf(t *target.Root, e *deployment.Evaluated) stateaddr.Address {
-	return addressIn(t, filepath.Join(t.Checkout, deployment.Package(e.Label)), e.State.Backend(), e.State.Address.Workspace)
+	return addressIn(t, filepath.Join(t.Checkout, bazellabel.Package(e.Label)), e.State.Backend(), e.State.Address.Workspace)
 }
 
 // addressIn returns the address that a root with another working directory would have in the target's shell.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/deployment/committed"
@@ -70,7 +71,7 @@ func (r *Recorded) StateFiles(own string) (files []deployment.StateFile) {
 		}
 		files = append(files, deployment.StateFile{Label: e.Label, Path: e.State.Location})
 		if fsutil.IsWithin(r.target.Package, own) {
-			same := path.Join(deployment.Package(e.Label), fsutil.Relative(r.target.Package, own))
+			same := path.Join(bazellabel.Package(e.Label), fsutil.Relative(r.target.Package, own))
 			files = append(files, deployment.StateFile{Label: e.Label, Path: same})
 		}
 	}
@@ -107,11 +108,11 @@ func (r *Recorded) compare(ctx context.Context) (s Survey) {
 		isSeen[root.Label] = true
 		abandoned = append(abandoned, root.Abandoned...)
 		if old.Find(root.Label) == nil {
-			hasNewRoot[deployment.Package(root.Label)] = true
+			hasNewRoot[bazellabel.Package(root.Label)] = true
 		}
 	}
 	written = slices.DeleteFunc(written, func(d deployment.Deployment) bool {
-		return hasNewRoot[deployment.Package(d.Label)] && isLeftOver(t.Checkout, d.Label)
+		return hasNewRoot[bazellabel.Package(d.Label)] && isLeftOver(t.Checkout, d.Label)
 	})
 	evaluated := r.evaluator.EvaluateAll(written)
 	for _, root := range evaluated {
@@ -132,14 +133,14 @@ func (r *Recorded) compare(ctx context.Context) (s Survey) {
 
 // mayExist reports whether the BUILD file of a label may declare it.
 func mayExist(checkout, label string) bool {
-	return backend.MayDeclare(fsutil.Load(fsutil.BuildFile(filepath.Join(checkout, deployment.Package(label)))), deployment.Name(label))
+	return backend.MayDeclare(fsutil.Load(fsutil.BuildFile(filepath.Join(checkout, bazellabel.Package(label)))), bazellabel.Name(label))
 }
 
 // committedRules returns the entries of the rules at HEAD, given those of the working tree. There are none outside Git.
 func (r *Recorded) committedRules(ctx context.Context, written []deployment.Deployment) (inventory.Inventory, error) {
 	describe := func(changed map[string][]byte, isFile func(string) bool) []deployment.Deployment {
 		roots := slices.DeleteFunc(slices.Clone(written), func(d deployment.Deployment) bool {
-			_, isChanged := changed[deployment.Package(d.Label)]
+			_, isChanged := changed[bazellabel.Package(d.Label)]
 			return isChanged
 		})
 		for pkg, text := range changed {

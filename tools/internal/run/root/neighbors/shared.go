@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -76,7 +77,7 @@ func (r *Recorded) candidates(ctx context.Context, b *backend.Binding) (own *dep
 		if e.Label == t.Label || !e.HasAddress(written) && (r.Own.State.Address.IsKnown() || !isInitializedAlike()) {
 			continue
 		}
-		if root, found := named(deployment.OfPackage(t.Checkout, deployment.Package(e.Label)), e.Label); found {
+		if root, found := named(deployment.OfPackage(t.Checkout, bazellabel.Package(e.Label)), e.Label); found {
 			roots = append(roots, root)
 		}
 	}
@@ -136,7 +137,7 @@ func workspaceDirOf(t *target.Root, root *deployment.Evaluated) string {
 	if root.State.Type != tfcli.Local || dir == "" || root.FixesWorkspace() {
 		return ""
 	}
-	return fsutil.Absolute(filepath.Join(t.Checkout, deployment.Package(root.Label)), dir)
+	return fsutil.Absolute(filepath.Join(t.Checkout, bazellabel.Package(root.Label)), dir)
 }
 
 // lastAddress returns the state that another root has last used in this checkout, or zero. It falls back on what the plain tool has

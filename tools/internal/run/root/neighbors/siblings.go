@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/target"
@@ -19,7 +20,7 @@ func Siblings(t *target.Root) (siblings []install.Sibling) {
 	_, dir, _ := strings.Cut(t.Module, "/")
 	dir = path.Clean(dir)
 	isFile := func(string) bool { return false } // no file matters here
-	for _, pkg := range slices.Compact([]string{dir, deployment.Package(t.Label)}) {
+	for _, pkg := range slices.Compact([]string{dir, bazellabel.Package(t.Label)}) {
 		file := fsutil.BuildFile(filepath.Join(t.Checkout, pkg))
 		for _, call := range deployment.CallsIn(pkg, fsutil.Load(file), isFile) {
 			root := call.Describe()

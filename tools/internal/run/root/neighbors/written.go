@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -33,7 +34,7 @@ func Written(checkout string) (roots []deployment.Deployment) {
 
 // Own returns the target as its BUILD file has it. found is false unless the literals there tell its module and its state.
 func Own(t *target.Root) (own deployment.Deployment, found bool) {
-	own, found = named(deployment.OfPackage(t.Checkout, deployment.Package(t.Label)), t.Label)
+	own, found = named(deployment.OfPackage(t.Checkout, bazellabel.Package(t.Label)), t.Label)
 	return own, found && own.Module != "" && !own.UnknownState
 }
 
@@ -46,6 +47,6 @@ func named(roots []deployment.Deployment, label string) (root deployment.Deploym
 
 // isLeftOver reports whether a root is one that sync leaves for the user to delete, after its environment was renamed or has replaced it.
 func isLeftOver(checkout, label string) bool {
-	c, pkg, name := environment.Checkout(checkout), deployment.Package(label), deployment.Name(label)
+	c, pkg, name := environment.Checkout(checkout), bazellabel.Package(label), bazellabel.Name(label)
 	return c.IsReplaced(pkg, name) || c.IsRetired(pkg, name)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
-	"rules_tf_mirror/tools/internal/model/typo"
+	"rules_tf_mirror/tools/internal/format/typo"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
