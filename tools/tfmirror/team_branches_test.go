@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/targets"
 )
 
 // These helpers give directories different commits of one branch. Each commit has the name that its main.tf has as a comment.
@@ -84,7 +85,7 @@ func (w *branchTeam) expectServed(dir, name string) {
 		return
 	}
 	defer os.RemoveAll(w.path(dir + "/.terraform"))
-	locked := served.For(locate.Find(fsutil.RealPath(w.path(dir)), w.dir, ""), w.servedMirror(), provider.Terraform)
+	locked := served.For(locate.Find(fsutil.RealPath(w.path(dir)), w.dir, ""), w.servedMirror(), provider.Terraform, targets.RootsOf)
 	_, err := locked.Install(w.Context(), served.Command{Line: tfcli.CommandLine{Command: "init"}, OnlyLocked: true})
 	w.must(err)
 	if copies, _ := filepath.Glob(w.path(dir + "/.terraform/modules/*/" + name + "/main.tf")); len(copies) == 0 {

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/mirror/sbom"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/targets"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
@@ -36,7 +37,7 @@ type whyJSON struct {
 // view prints --tree, --why or --sbom. If it omits a selected directory, it shows the others and fails.
 func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.LockOptions) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(300)) // as in syncer.Sync
-	view, err := syncer.ReadView(ctx, o)
+	view, err := syncer.ReadView(ctx, targets.Seam{}, o)
 	if err != nil {
 		return failView(err, flags.target)
 	}

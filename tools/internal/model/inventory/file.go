@@ -184,6 +184,11 @@ func At(ctx context.Context, r *git.Revision) *Inventory {
 	if err != nil {
 		return nil
 	}
+	return OfText(text)
+}
+
+// OfText returns the inventory that Read makes of a text. It is nil if the text is empty or invalid.
+func OfText(text []byte) *Inventory {
 	content, err := parseBothSides(text)
 	if err != nil {
 		return nil

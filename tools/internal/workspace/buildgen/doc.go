@@ -1,7 +1,7 @@
 // Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver, because rules list
 // provider versions, which are known only once the whole workspace is read and locked. Each step takes the results of earlier ones:
 //
-//  1. Load: buildtree walks the workspace, reads the directives, and decides which directories are modules. The result is the tree.
+//  1. Open: buildfiles has walked the workspace, read the directives, and decided which directories are modules. The result is the tree.
 //  2. Read: buildtree reads the modules, and rootset finds the roots and compares them with the inventory.
 //  3. The caller pins and locks the Targets of the roots and the units of tgunits, and has the roots Adopt the versions. The lock target
 //     then only calls Repin.
@@ -9,7 +9,7 @@
 //  5. moduledata finds the files that each module reads, except those that roots take their values from.
 //  6. review warns of what looks wrong about the roots, or missing from them.
 //  7. The rules are generated and merged into the BUILD files, and rootset records the roots in the inventory.
-//  8. Write replaces the files, the inventory last.
+//  8. buildfiles replaces the files, the inventory last.
 //
 // Two steps also change the tree, so their order matters: Adopt gives a module the remote modules that were locked for it, and rootset
 // makes a package of a directory that has a root's variable files. moduledata needs both for its labels.

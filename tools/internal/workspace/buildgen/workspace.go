@@ -2,15 +2,17 @@ package buildgen
 
 import (
 	"context"
-	"path"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/moved"
-	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/moduledata"
 	"rules_tf_mirror/tools/internal/workspace/review"
@@ -18,106 +20,77 @@ import (
 	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
 
-// Options describe a workspace.
-type Options struct {
-	Dir         string // absolute, without symbolic links
-	Tool        provider.Tool
-	MirrorJSON  string        // the file that tf.download names; empty if all entries are hand-written
-	Prune       bool          // drop providers that root modules no longer require
-	ToolVersion func() string // of the default toolchain; nil or empty if it is unknown
-	IsToolLocal bool          // tf.local supplies that toolchain
-	Unabridged  bool          // messages have whole lists
-
-	HasOtherMirrorJSON bool // tf.download names several files, so the lock target has no default
-
-	Moves    []moved.Move
-	IsCheck  bool // nothing is written
-	OnlyPins bool // Repin follows, instead of Generate
-
-	OnlyFor *buildtree.Requirements // as in buildtree.Options; only with OnlyPins
-}
-
-// Workspace runs the steps, and keeps their results.
+// Workspace runs the steps, and keeps their results. It implements buildfiles.Rules.
 type Workspace struct {
-	Options
-	buildtree.Findings
+	*buildfiles.Workspace
 
-	// Set by Load.
-	Tree      *buildtree.Tree
-	Resolved  []buildtree.Change // BUILD files whose merge conflicts are all in generated lists
+	// Set by Open.
 	lock      lockTarget
 	inventory rootset.InventoryFile
 
 	// Set by Read.
-	Roots *rootset.Set
+	*rootset.Set
 
 	// Set by Generate.
 	rootset.Settled
 	Orphans []deployment.Orphan // states that have lost their root since the last commit
 }
 
-// Load walks the workspace, and decides which directories are modules.
-func Load(ctx context.Context, o Options) (*Workspace, error) {
-	w := &Workspace{Options: o}
-	walk := buildtree.Options{
-		Dir: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Unabridged: o.Unabridged, Required: o.required, OnlyFor: o.OnlyFor,
-	}
-	t, err := buildtree.Load(ctx, walk, &w.Findings)
+// Open adds the inventory to the BUILD files of a workspace.
+func Open(ctx context.Context, files *buildfiles.Workspace) (*Workspace, error) {
+	recorded, err := rootset.ReadInventory(ctx, files.Tree)
 	if err != nil {
 		return nil, err
 	}
-	w.Tree = t
-	w.lock = o.lockTarget(t)
-	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, t.Modules) })
-	if w.inventory, err = rootset.ReadInventory(ctx, t); err != nil {
-		return nil, err
-	}
-	w.Resolved = buildtree.FindConflicts(t, &w.Findings)
-	return w, nil
+	untracked := sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, files.Tree, files.Tree.Modules) })
+	return &Workspace{Workspace: files, lock: lockTarget{files.LockTarget, untracked}, inventory: recorded}, nil
 }
 
-func (o Options) lockTarget(t *buildtree.Tree) lockTarget {
-	l := findLockTarget(t, o.MirrorJSON)
-	if o.MirrorJSON == "" || o.HasOtherMirrorJSON {
-		return l
-	}
-	return l.withDefaults()
-}
-
-// required returns the requirements that the lock target has now.
-func (o Options) required(t *buildtree.Tree) buildtree.Requirements {
-	l := o.lockTarget(t)
-	r := buildtree.Requirements{Patterns: l.patterns(l.listed())}
-	for _, name := range l.expand(l.listed(), nil) {
-		r.Paths = append(r.Paths, path.Join(l.pkg.Path, name))
-	}
-	return r
+// Written returns what the rules say before the modules are read.
+func (w *Workspace) Written() buildfiles.Written {
+	lists := slices.Collect(maps.Values(rootset.WrittenLists(w.Tree)))
+	return buildfiles.Written{HasVersions: slices.ContainsFunc(lists, pin.Lists.HasVersions), Unmanaged: rootset.Unmanaged(w.Tree)}
 }
 
 // Read reads the modules, and finds the root modules. It fails for a value of Moves that names nothing.
 func (w *Workspace) Read(ctx context.Context, remote config.RemoteFunc) (err error) {
 	w.Tree.ReadModules(remote)
-	w.Roots, err = rootset.Find(ctx, w.Tree, w.inventory, rootset.Options{Moves: w.Moves, Prune: w.Prune, OnlyPins: w.OnlyPins}, &w.Findings)
+	w.Set, err = rootset.Find(ctx, w.Tree, w.inventory, rootset.Options{Moves: w.Moves, Prune: w.Prune, OnlyPins: w.OnlyPins}, &w.Findings)
 	return err
 }
 
 // Generate returns the BUILD files that have to change. Call it once.
 func (w *Workspace) Generate() []buildtree.Change {
 	t, findings := w.Tree, &w.Findings
-	w.Settled = w.Roots.Settle()
+	w.Settled = w.Settle()
 	data := moduledata.Collect(t, maintainedModules(t, findings), w.UsedValues, w.IsCheck, findings)
-	review.Run(t, w.Roots, review.Options{
+	review.Run(t, w.Set, review.Options{
 		ToolVersion: w.ToolVersion, IsToolLocal: w.IsToolLocal, UsedValues: w.UsedValues, HasUnits: tgunits.Exist(t),
 	}, findings)
 	lang := &terraform{
-		tree: t, roots: w.Roots, data: data, usedGroups: findUsedGroups(t), findings: findings,
-		lockRules: map[*buildtree.Directory][]*rule.Rule{w.lock.pkg: w.lock.rules(t, t.Modules, w.Roots.All)},
+		tree: t, roots: w.Set, data: data, usedGroups: findUsedGroups(t), findings: findings,
+		lockRules: map[*buildtree.Directory][]*rule.Rule{w.lock.Pkg: w.lock.rules(t, t.Modules, w.All)},
 	}
 	changes := lang.generate()
-	recorded, orphans := w.Roots.UpdateInventory(w.IsCheck)
+	recorded, orphans := w.UpdateInventory(w.IsCheck)
 	w.Orphans = orphans
 	w.Problems, w.Warnings = buildtree.Sorted(w.Problems), buildtree.Sorted(w.Warnings)
 	return append(changes, recorded...)
+}
+
+// Summarize tells what Generate has done. Call it after any Write.
+func (w *Workspace) Summarize(ctx context.Context, newRoots []*pin.Target) buildfiles.Summary {
+	s := buildfiles.Summary{
+		Modules: len(w.Tree.Modules), Roots: len(w.All), Continued: w.Continued(), Restored: w.Restored(),
+		Broken: w.Broken, Replaced: w.Replaced, Removed: w.Removed, CommittedLists: w.CommittedLists(newRoots),
+	}
+	for _, orphan := range w.Orphans {
+		s.Orphans = append(s.Orphans, orphan)
+	}
+	if len(w.All) > 0 && inventory.IsUntracked(ctx, w.Dir) {
+		s.Warnings = append(s.Warnings, inventory.Untracked)
+	}
+	return s
 }
 
 // maintainedModules returns the valid modules whose rules sync writes, and reports what reading the configurations has found.
@@ -134,14 +107,3 @@ func maintainedModules(t *buildtree.Tree, findings *buildtree.Findings) (maintai
 	}
 	return maintained
 }
-
-// Built returns the providers that the workspace builds. The workspace may be nil.
-func (w *Workspace) Built() config.BuiltProviders {
-	if w == nil {
-		return nil
-	}
-	return w.Tree.Built.Versions
-}
-
-// Counts returns the numbers of modules and of root modules.
-func (w *Workspace) Counts() (modules, roots int) { return len(w.Tree.Modules), len(w.Roots.All) }

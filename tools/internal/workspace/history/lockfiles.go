@@ -14,7 +14,7 @@ import (
 )
 
 // MovedLocks returns the directories of the targets that have moved since the last commit, and had the user's lock file there.
-func (w Workspace) MovedLocks(ctx context.Context) map[string]bool {
+func (w Reader) MovedLocks(ctx context.Context) map[string]bool {
 	if len(w.Targets) == 0 {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (w Workspace) MovedLocks(ctx context.Context) map[string]bool {
 
 // HasLostMark reports whether plain init has rewritten a target's committed generated lock file, which would now override pins. A file
 // that agreed with the pins when it was committed without the mark has become the user's.
-func (w Workspace) HasLostMark(ctx context.Context, t *pin.Target, file string, text []byte, lists map[string]pin.Lists) bool {
+func (w Reader) HasLostMark(ctx context.Context, t *pin.Target, file string, text []byte, lists map[string]pin.Lists) bool {
 	contradicted := t.ContradictedPins(lists, w.Tool)
 	if len(contradicted) == 0 {
 		return false
@@ -71,7 +71,7 @@ func replacedText(ctx context.Context, file string, text []byte) (replacedIn str
 
 // deletedLocks returns the .terraform.lock.hcl files of a revision that the workspace no longer has. A report needs them for the versions
 // of a directory that was renamed or deleted.
-func (w Workspace) deletedLocks(revision *git.Revision, tree git.Tree) (names []string) {
+func (w Reader) deletedLocks(revision *git.Revision, tree git.Tree) (names []string) {
 	if len(w.Targets) == 0 || w.offline { // these callers compare no directories
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // readLock reads the lockfile, mirror_json and the versions files of a revision. It adds the renames that the ids show to moves.
-func (w Workspace) readLock(ctx context.Context, revision *git.Revision, tree git.Tree, moves pin.Moves) (pin.Files, error) {
+func (w Reader) readLock(ctx context.Context, revision *git.Revision, tree git.Tree, moves pin.Moves) (pin.Files, error) {
 	lockfileName, mirrorName := filepath.Base(w.Lockfile), path.Clean(w.MirrorJSON)
 	names := w.versionsFiles(revision, tree)
 	texts, err := revision.ReadAll(ctx, tree, append(names, lockfileName, mirrorName))
@@ -54,7 +54,7 @@ func (w Workspace) readLock(ctx context.Context, revision *git.Revision, tree gi
 }
 
 // versionsFiles returns those of a revision that concern the lock, relative to the workspace.
-func (w Workspace) versionsFiles(revision *git.Revision, tree git.Tree) (names []string) {
+func (w Reader) versionsFiles(revision *git.Revision, tree git.Tree) (names []string) {
 	if w.Present == nil {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (w Workspace) versionsFiles(revision *git.Revision, tree git.Tree) (names [
 }
 
 // convert gives the directories without a record those of a mirror_json in the former format.
-func (w Workspace) convert(f *pin.Files) {
+func (w Reader) convert(f *pin.Files) {
 	if w.Present != nil {
 		former.NewConversion(*f, nil, fsutil.Canonical(filepath.Dir(w.Lockfile))).Complete(f, w.Targets)
 	}

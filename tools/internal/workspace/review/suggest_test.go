@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 	. "rules_tf_mirror/tools/internal/workspace/workspacetest"
 )
 
@@ -60,7 +60,7 @@ func TestOneNoteForAllModules(t *testing.T) {
 	if len(c.Last.Warnings) != 1 {
 		t.Errorf("warnings: %q", c.Last.Warnings)
 	}
-	c.Mentions(c.Warnings(buildgen.Options{Unabridged: true}), "h/h-dev.tfvars", "values/prod.tfvars")
+	c.Mentions(c.Warnings(buildfiles.Options{Unabridged: true}), "h/h-dev.tfvars", "values/prod.tfvars")
 }
 
 func TestDoubtfulEnvironments(t *testing.T) {

@@ -273,11 +273,11 @@ func (s *Set) Restored() (labels []string) {
 	return labels
 }
 
-// MovesSince returns the present place of the roots, and of their modules, that an inventory has under another label or directory. It
-// returns those of this run for nil.
-func (s *Set) MovesSince(earlier *inventory.Inventory) pin.Moves {
+// MovesSince returns the present place of the roots, and of their modules, that the text of an inventory has under another label or
+// directory. Without a valid text, it returns those of this run.
+func (s *Set) MovesSince(text []byte) pin.Moves {
 	c := s.comparison
-	if earlier != nil {
+	if earlier := inventory.OfText(text); earlier != nil {
 		c = s.comparison.Against(*earlier)
 	}
 	moves := continued(c)

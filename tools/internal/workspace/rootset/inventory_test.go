@@ -7,9 +7,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/inventory"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/rootset"
+	"rules_tf_mirror/tools/internal/workspace/workspacetest"
 	. "rules_tf_mirror/tools/internal/workspace/workspacetest"
 )
 
@@ -82,7 +83,7 @@ func TestBrokenInventoryStopsSync(t *testing.T) {
 	for text, want := range map[string]error{"{": inventory.ErrInvalid, `{"version": 2, "roots": {}}`: inventory.ErrNewer} {
 		c := Deployed(t, ByPath, InBucket, "db")
 		c.Write(Files{inventory.FileName: text})
-		if _, err := buildgen.Load(t.Context(), buildgen.Options{Dir: c.Dir, Tool: provider.Terraform}); !errors.Is(err, want) {
+		if _, err := workspacetest.Load(t.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.Terraform}); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", text, err, want)
 		}
 	}

@@ -24,7 +24,7 @@ type mirrorFile struct {
 	isConflicted bool
 }
 
-func readMirror(ctx context.Context, path, name string, past history.Workspace) (mirrorFile, error) {
+func readMirror(ctx context.Context, path, name string, past history.Reader) (mirrorFile, error) {
 	text, err := mirrorjson.Read(path)
 	if err != nil {
 		return mirrorFile{}, err
@@ -43,7 +43,7 @@ func readMirror(ctx context.Context, path, name string, past history.Workspace) 
 }
 
 // mergeSides resolves a conflict in mirror_json.
-func mergeSides(ctx context.Context, conflict *git.Conflict, past history.Workspace) (mirrorjson.File, error) {
+func mergeSides(ctx context.Context, conflict *git.Conflict, past history.Reader) (mirrorjson.File, error) {
 	merge, err := past.Merge(ctx)
 	if err != nil {
 		return mirrorjson.File{}, err

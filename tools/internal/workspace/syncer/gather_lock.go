@@ -3,16 +3,13 @@ package syncer
 import (
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
-	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 // gatherForLock reads the directories in the lock target's requirements, and the files that record their versions.
@@ -83,7 +80,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 		}
 		return r, nil
 	}
-	r, err = loadRules(ctx, co, buildgen.Options{IsCheck: !co.writes, OnlyPins: true, OnlyFor: &relative})
+	r, err = loadRules(ctx, co, buildfiles.Options{IsCheck: !co.writes, OnlyPins: true, OnlyFor: &relative})
 	switch {
 	case err != nil && hasPatterns, errors.Is(err, errUnpredictable):
 		return r, err
@@ -93,7 +90,8 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	r = r.forLocking(relative)
 	co.versions.loadTree(r.tree)
 	w := r.workspace
-	r.unmanaged = rootset.Unmanaged(w.Tree)
+	written := w.Written()
+	r.unmanaged = written.Unmanaged
 	if hasPatterns { // a misspelled directive leaves nothing out
 		r.warnings = append(r.warnings, w.Errors...)
 	}
@@ -106,7 +104,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 		r.warnings = append(r.warnings, w.Warnings...)
 	}
 	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
-	if !listsVersions(w) && !slices.ContainsFunc(required.paths, isHidden) {
+	if !written.HasVersions && len(r.built()) == 0 && !slices.ContainsFunc(required.paths, isHidden) {
 		r.workspace = nil
 		if !hasPatterns {
 			return r, nil
@@ -125,8 +123,4 @@ func (r rules) withProblems(co checkout, problems []string) rules {
 		r.warnings = append(r.warnings, problem+"\n  Until this is fixed, its root modules are not upgraded and nothing is pruned")
 	}
 	return r
-}
-
-func listsVersions(w *buildgen.Workspace) bool {
-	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(rootset.WrittenLists(w.Tree))), pin.Lists.HasVersions)
 }

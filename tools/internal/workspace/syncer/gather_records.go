@@ -146,7 +146,7 @@ func (g *gathered) addRecords(files *pin.Files) error {
 }
 
 // pastRecords returns a reader of other commits that also reads their records.
-func (g gathered) pastRecords(targets []*pin.Target, present tfversions.Book) history.Workspace {
+func (g gathered) pastRecords(targets []*pin.Target, present tfversions.Book) history.Reader {
 	w := g.history(targets)
 	w.Present = present
 	w.IsIgnored = func(dir string) bool {

@@ -176,7 +176,7 @@ func managedTargets(co checkout, r rules, cmd command, paths []string, matched [
 	for _, d := range matched {
 		reached[d.Path] = byPattern
 	}
-	return r.workspace.Roots.Targets(cmd == syncCommand, func(dir, label string, read *config.Directory) pin.Scope {
+	return r.workspace.Targets(cmd == syncCommand, func(dir, label string, read *config.Directory) pin.Scope {
 		return r.scopeOf(co, dir, label, read, reached[dir])
 	})
 }
@@ -186,7 +186,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Target, paths []string, 
 	byDir := directoriesOf(managed)
 	o := config.Options{
 		Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Lock.DataDir, Tests: true,
-		Remote: co.remote(), Built: r.workspace.Built(), SkipsOverride: co.skipsOverride(r.tree),
+		Remote: co.remote(), Built: r.built(), SkipsOverride: co.skipsOverride(r.tree),
 		Leftovers: r.units.Leftovers,
 	}
 	ofPattern := o

@@ -24,7 +24,7 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 		}
 		jobs = append(jobs, config.Job{Dir: co.abs(d.Path), Options: config.Options{
 			Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), TestsOf: co.abs(tested.Path),
-			Remote: co.remote(), Built: r.workspace.Built(), Install: config.InstallNothing,
+			Remote: co.remote(), Built: r.built(), Install: config.InstallNothing,
 		}})
 	}
 	for i, read := range config.ReadAll(jobs) {

@@ -100,7 +100,7 @@ func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, 
 	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
 	o.Lock.Source = nil                               // the base may name a catalog that has been retired since
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
-	view, err := ReadView(ctx, o)
+	view, err := ReadView(ctx, o.optional, o)
 	if err == nil && view.Unavailable != nil {
 		return nil, view.Unavailable
 	}

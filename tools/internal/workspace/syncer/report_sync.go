@@ -14,8 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
-	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 )
 
 // Report is the output of `sync --json`.
@@ -31,7 +30,7 @@ type Report struct {
 	Replaced         []string            `json:"replaced"`
 	Removed          []string            `json:"removed"`
 	Broken           []string            `json:"broken"`
-	Orphaned         []deployment.Orphan `json:"orphaned"`
+	Orphaned         []fmt.Stringer      `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
 	Diff             []resolution.Change `json:"diff"`
 	Moved            []Move              `json:"moved"`
@@ -100,30 +99,32 @@ func (r *Report) addLocked(co checkout, locked *lock.Report) {
 }
 
 // complete adds what the plan and the generated workspace tell, and sorts the lists.
-func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
+func (r *Report) complete(plan *pin.Plan, w *buildfiles.Workspace, generated buildfiles.Summary) {
 	for _, t := range plan.Targets {
 		if !t.HasRule() && t.Gathered { // a kept requirement, which has no rule to report it
 			r.Errors = append(r.Errors, t.Config.Errors...)
 		}
 	}
-	r.Modules, r.Roots = w.Counts()
+	r.FirstPins = plan.Report.FirstPins(generated.CommittedLists)
+	r.Modules, r.Roots = generated.Modules, generated.Roots
 	r.HasProblems = len(w.Problems) > 0 && !w.Tree.HasOnlyConflicts()
 	if len(w.Problems) > 0 && !r.HasProblems {
 		r.Exclusions = nil
 	}
-	r.Moved, r.Renamed = movesOf(w.Roots.Continued())
-	r.Restored = distinct(w.Roots.Restored())
+	r.Moved, r.Renamed = movesOf(generated.Continued)
+	r.Restored = distinct(generated.Restored)
 	r.Changed = distinct(r.Changed)
 	r.MissingProviders = distinct(plan.Report.Missing(slices.Collect(maps.Keys(r.Retained))))
 	r.Retained = ofRoots(r.Retained)
 	r.MissingModules = distinct(r.MissingModules)
 	r.Errors = distinct(r.Errors, w.Problems, w.Errors)
 	r.Cures = cappingAdvice(plan)
-	r.Broken = distinct(w.Broken)
-	r.Replaced = distinct(w.Replaced)
-	r.Removed = distinct(w.Removed)
-	r.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
-	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan), unknownVersions(plan), plan.Checks.FirstUnitVersions())
+	r.Broken = distinct(generated.Broken)
+	r.Replaced = distinct(generated.Replaced)
+	r.Removed = distinct(generated.Removed)
+	r.Orphaned = append([]fmt.Stringer{}, generated.Orphans...)
+	r.Warnings = distinct(r.Warnings, w.Warnings, generated.Warnings, overruledLocks(plan), unknownVersions(plan),
+		plan.Checks.FirstUnitVersions())
 	r.Formats = w.Formats
 }
 

@@ -16,7 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 )
 
 // abridged joins a few of some texts, and counts the others.
@@ -87,7 +87,7 @@ func isHandWritten(filename string) bool {
 // lacksWriter reports whether no lock target writes a mirror_json.
 func lacksWriter(ctx context.Context, co checkout, name string) bool {
 	co.mirror.name = name
-	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: true, OnlyPins: true})
+	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: true, OnlyPins: true})
 	return err == nil && r.workspace.HasIdleLockTarget()
 }
 

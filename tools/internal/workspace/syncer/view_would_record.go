@@ -7,7 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 )
 
 // Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only what is in use.
@@ -22,7 +22,8 @@ type Forecast struct {
 }
 
 // WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
-func WouldRecord(ctx context.Context, o Options, dir string) (f Forecast, err error) {
+func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, dir string) (f Forecast, err error) {
+	o.optional = optional
 	if o.Lock.Request.MirrorJSON == "" {
 		return f, nil
 	}
@@ -68,7 +69,7 @@ func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
 	if err != nil {
 		return target, err
 	}
-	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: true, OnlyPins: true})
+	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: true, OnlyPins: true})
 	if err != nil {
 		return target, err
 	}

@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/buildfiles"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -48,15 +49,15 @@ func Deployed(t *testing.T, value, backend string, modules ...string) *Checkout 
 }
 
 // Warnings returns those of a run with other options, which writes nothing.
-func (c *Checkout) Warnings(o buildgen.Options) string {
+func (c *Checkout) Warnings(o buildfiles.Options) string {
 	o.Dir = c.Dir
 	if o.Tool == "" {
 		o.Tool = provider.Terraform
 	}
-	w, err := buildgen.Load(c.Context(), o)
+	w, err := Load(c.Context(), o)
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Roots.Targets(true, noScope)
+	w.Targets(true, noScope)
 	w.Generate()
 	return strings.Join(w.Warnings, "\n")
 }
@@ -142,10 +143,10 @@ func (c *Checkout) Mentions(text string, words ...string) {
 
 // OutOfDate returns the BUILD files that a check would report.
 func (c *Checkout) OutOfDate() (names []string) {
-	w, err := buildgen.Load(c.Context(), buildgen.Options{Dir: c.Dir, Tool: provider.Terraform, MirrorJSON: mirrorJSON, IsCheck: true})
+	w, err := Load(c.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.Terraform, MirrorJSON: mirrorJSON, IsCheck: true})
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Roots.Targets(true, noScope)
+	w.Targets(true, noScope)
 	for _, change := range w.Generate() {
 		names = append(names, change.Path)
 	}

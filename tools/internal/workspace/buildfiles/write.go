@@ -1,4 +1,4 @@
-package buildgen
+package buildfiles
 
 import (
 	"bytes"
@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -19,7 +19,7 @@ const concurrentWrites = 32
 // Write applies changes. Each file is replaced atomically, unless it was edited since it was read.
 // The inventory comes last, so that the next run repeats the comparison of an interrupted one.
 func (w *Workspace) Write(changes []buildtree.Change) error {
-	i := slices.IndexFunc(changes, func(c buildtree.Change) bool { return c.Path == inventory.FileName })
+	i := slices.IndexFunc(changes, func(c buildtree.Change) bool { return c.Path == filekind.Inventory })
 	if i < 0 {
 		return w.writeAll(changes)
 	}
