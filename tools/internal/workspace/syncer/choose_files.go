@@ -100,6 +100,7 @@ func isCopyOf(ctx context.Context, g gathered, dir, original, id string) bool {
 		if head == nil || fileOf(first) == fileOf(second) {
 			return false
 		}
+		head.IsOffline = true
 		edits := head.BeforeEditsOf(ctx, fileOf(second), id)
 		if len(edits) == 0 {
 			return false
