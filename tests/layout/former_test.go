@@ -16,11 +16,11 @@ const formerPackage = "internal/mirror/former"
 // mayImportFormer lists the packages that read such a file. All others know only the records of package tfversions.
 var mayImportFormer = []string{
 	"internal/mirror/gather",
-	"internal/run/staging",
+	"internal/targets/run/staging",
 	"internal/serve/records",
 	"internal/serve/served",
-	"internal/workspace/history",
-	"internal/workspace/syncer",
+	"internal/lock/history",
+	"internal/lock/syncer",
 }
 
 func TestFewPackagesImportFormer(t *testing.T) {

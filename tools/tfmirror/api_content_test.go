@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tools/internal/lock/syncer"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // Scripts rely on what the lists of the JSON reports have, and not only on their names. TestModuleAttributes has the fields of providers.

@@ -7,7 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 )
 
 const onWindows = "windows_amd64"

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const prodVersions = "prod/" + tfversions.FileName

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/model/inventory"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
+	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
 const appBuildFile = "stacks/app/BUILD.bazel"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/workspace/syncer"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 )
 
 func TestSyncIsBrief(t *testing.T) {

@@ -62,7 +62,7 @@ def _executable(layout, target, file, artifacts):
         artifacts: dict of the paths to record with a plan, by label. It gets more entries.
 
     Returns:
-        An Executable of tools/internal/run/root/target, and the runfiles that the root needs for it.
+        An Executable of tools/internal/targets/run/root/target, and the runfiles that the root needs for it.
     """
     label = label_text(target.label)
     files = _runfiles_of(target)

@@ -24,7 +24,7 @@ def built_providers(modules, own = []):
     )
 
 def built_provider_params(provider, path, mirror):
-    """A BuiltProvider of tools/internal/run/staging, whose binary is at a path."""
+    """A BuiltProvider of tools/internal/targets/run/staging, whose binary is at a path."""
     return {"binary": path, "label": provider.label, "platform": mirror.platform, "source": provider.source, "version": provider.version}
 
 def built_provider_runfiles(ctx, providers):

@@ -10,7 +10,7 @@ CheckInfo = provider(
     doc = "A tf_check.",
     fields = {
         "mirror": "TfMirrorInfo: what it needs of the packages that the depending test lists.",
-        "params": "dict: a Check of tools/internal/run/usercheck.",
+        "params": "dict: a Check of tools/internal/targets/run/usercheck.",
         "runfiles": "The tool and its data.",
     },
 )

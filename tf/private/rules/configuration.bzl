@@ -10,7 +10,7 @@ _BUILTIN_VARIABLES = ["BINDIR", "COMPILATION_MODE", "GENDIR", "TARGET_CPU"]
 CONFIGURATION_ATTRS = {"stamped": attr.bool(doc = "The value of `--stamp`, which only a select() can read.")}
 
 def describe_configuration(ctx, more = {}):
-    """Declares the files that `ReadInvocation` of tools/internal/run/rollout/graph reads.
+    """Declares the files that `ReadInvocation` of tools/internal/targets/run/rollout/graph reads.
 
     Args:
         ctx: the context of a rule with `CONFIGURATION_ATTRS` and the fragment `platform`.

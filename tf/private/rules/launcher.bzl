@@ -4,7 +4,7 @@ The executable of such a target is a link to the helper. What the helper is to d
 it, which it finds by the name that it is started by:
 
     {"args": ["lock", "--manifest", {"runfile": "<path below the root of the runfiles>"}, {"workspace": "<path>"}]}
-    {"run": {"command": "validate", …}}          for `tfmirror run`; tools/internal/run/check describes the members
+    {"run": {"command": "validate", …}}          for `tfmirror run`; tools/internal/targets/run/check describes the members
 """
 
 visibility(["//tf/..."])

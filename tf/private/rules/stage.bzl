@@ -31,7 +31,7 @@ def stage(ctx, module, mirror, files, flags = [], built = [], tool = None):
         tool: `terraform` or `tofu`, for a rule without `TOOLCHAIN`.
 
     Returns:
-        The folder; tools/internal/run/staging says what is in it.
+        The folder; tools/internal/targets/run/staging says what is in it.
     """
     files = depset(versions_of(module), transitive = [files])
     out = ctx.actions.declare_directory(ctx.label.name + ".stage")

@@ -2,5 +2,5 @@
 // here if it queries a registry or mirror, chooses a version, decides trust, or records the result as facts. It knows
 // nothing of BUILD files, plans or states.
 //
-// It may import the areas model, format and support.
+// It may import the areas format and support.
 package mirror

@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/inventory"
-	"rules_tf_mirror/tools/internal/workspace/buildfiles"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
-	"rules_tf_mirror/tools/internal/workspace/rootset"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
+	"rules_tf_mirror/tools/internal/targets/model/inventory"
+	"rules_tf_mirror/tools/internal/targets/sync/buildgen"
+	"rules_tf_mirror/tools/internal/targets/sync/rootset"
 )
 
 // Seam implements buildfiles.Targets.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // maxSummary is in bytes. GitHub drops a summary of more than 1 MiB.

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 func TestSummaryStaysTextAndFits(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/syncer"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/mirror/sbom"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/targets"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // treeJSON is the output of `lock --tree --json`.

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/staging"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/targets/run/staging"
 )
 
 // newStageCommand returns `tfmirror stage`, which actions of tf_module call.

@@ -1,0 +1,191 @@
+package changed
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
+)
+
+func buildFiles(dir string) []string { return []string{dir + "/BUILD.bazel", dir + "/BUILD"} }
+func isPackage(dir string) bool      { return slices.ContainsFunc(buildFiles(dir), isFile) }
+
+// packageOf returns the directory of the package that a file is in.
+func (c *Change) packageOf(file string) string {
+	dir := path.Dir(file)
+	for len(dir) > len(c.workspace) && !isPackage(dir) {
+		dir = path.Dir(dir)
+	}
+	return dir
+}
+
+// findShrunkPackages notes the changes that leave no trace in today's graph.
+func (c *Change) findShrunkPackages() {
+	for _, file := range c.changed {
+		if c.status[file] == added && fsutil.IsBuildFile(file) {
+			c.shrunk[c.packageOf(path.Dir(file))] = file
+		} else if !isFile(file) { // deleted, or a submodule or a link that may have lost files
+			c.shrunk[c.packageOf(file)] = file
+		}
+	}
+	for _, link := range c.links {
+		if !isFile(link) {
+			if file := c.within(link); file != "" {
+				c.shrunk[c.packageOf(link)] = file
+			}
+		}
+	}
+}
+
+// labelFile returns the file that a label in another file names. It is empty for another repository.
+func (c *Change) labelFile(label, in string) string {
+	dir, name := bazellabel.Split(label, fsutil.Relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
+	if dir == "" {
+		return ""
+	}
+	return path.Join(c.workspace, dir, name)
+}
+
+// parseStarlark returns no statements for an invalid file, which Bazel reports.
+func parseStarlark(file, text string) *build.File {
+	if parsed, err := build.Parse(file, []byte(text)); err == nil {
+		return parsed
+	}
+	return &build.File{}
+}
+
+// withLoads returns Starlark files and the files of the workspace that they load, transitively.
+func (c *Change) withLoads(files []string, read func(string) string, cache map[string][]string) []string {
+	for i := 0; i < len(files); i++ {
+		loads, known := cache[files[i]]
+		if !known {
+			for _, statement := range parseStarlark(files[i], read(files[i])).Stmt {
+				if load, ok := statement.(*build.LoadStmt); ok {
+					loads = append(loads, c.labelFile(load.Module.Value, files[i]))
+				}
+			}
+			cache[files[i]] = loads
+		}
+		for _, file := range loads {
+			if file != "" && !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
+	}
+	return files
+}
+
+// definition returns a changed file among a package's BUILD file and what that loads.
+func (c *Change) definition(dir string) string {
+	file, known := c.definitions[dir]
+	if !known {
+		file = c.within(c.withLoads(buildFiles(dir), readText, c.loads)...)
+		c.definitions[dir] = file
+	}
+	return file
+}
+
+// Deleted returns the roots that the revision had and the workspace lacks. With an error the list may be incomplete.
+func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph) ([]string, error) {
+	former, computed := c.formerRoots(ctx)
+	base, errBase := c.baseGraph(ctx, *bazel, computed)
+	former = slices.DeleteFunc(append(former, base.Roots...), func(label string) bool { return slices.Contains(g.Roots, label) })
+	remaining := map[string]bool{} // packages, which the graph's patterns may not cover
+	for _, label := range former {
+		if isPackage(c.path(graph.Package(label))) {
+			remaining[allTargets(label)] = true
+		}
+	}
+	if len(remaining) > 0 {
+		current, err := bazel.Roots(ctx, slices.Sorted(maps.Keys(remaining)))
+		if err != nil {
+			return nil, err
+		}
+		former = slices.DeleteFunc(former, func(label string) bool { return slices.Contains(current, label) })
+	}
+	slices.Sort(former)
+	return slices.Compact(former), errors.Join(c.unread, errBase)
+}
+
+// formerRoots reads the affected BUILD files as the revision had them. It returns the roots with literal names, and
+// patterns for the packages whose roots only Bazel can tell.
+func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
+	texts, loads := map[string]string{}, map[string][]string{}
+	read := func(file string) string {
+		if _, known := texts[file]; !known {
+			texts[file] = c.before(ctx, file)
+		}
+		return texts[file]
+	}
+	mentionsRoots := func(file string) bool { return strings.Contains(read(file), graph.RootKind) }
+	files := slices.DeleteFunc(slices.Concat(c.tracked, c.changed), func(file string) bool { return !fsutil.IsBuildFile(file) })
+	slices.Sort(files)
+	for _, file := range below(slices.Compact(files), c.workspace) {
+		dir := path.Dir(file)
+		if c.definition(dir) == "" && c.shrunk[dir] == "" {
+			continue
+		}
+		pkg := fsutil.Relative(c.workspace, dir)
+		literal := 0
+		for _, rule := range parseStarlark(file, read(file)).Rules(graph.RootKind) {
+			if name := rule.ExplicitName(); name != "" {
+				roots, literal = append(roots, bazellabel.Of(pkg, name)), literal+1
+			}
+		}
+		const inLoad = 1
+		mentions := strings.Count(read(file), graph.RootKind)
+		if mentions > 0 && (literal == 0 || mentions > literal+inLoad) ||
+			slices.ContainsFunc(c.withLoads([]string{file}, read, loads)[1:], mentionsRoots) {
+			computed = append(computed, bazellabel.Of(pkg, "*"))
+		}
+	}
+	return roots, computed
+}
+
+// queryBase returns the rules that patterns match in a temporary copy of the revision.
+func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []string) (g *graph.Graph, err error) {
+	dir, err := os.MkdirTemp("", "tf-base-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, removeReadOnly(dir)) }()
+	if err := c.base.Export(ctx, dir); err != nil {
+		return nil, err
+	}
+	bazel.Workspace = filepath.Join(dir, "tree", fsutil.Relative(c.top, c.workspace))
+	// With --batch, `ps` would show every variable of the environment. After a signal there is no time for a shutdown, but a server stops
+	// when its output base is deleted. The idle time is for a kill, which deletes nothing.
+	bazel.Startup = []string{"--output_base=" + filepath.Join(dir, "output"), "--max_idle_secs=5"}
+	defer shutDown(ctx, bazel)
+	return bazel.Rules(ctx, patterns)
+}
+
+// shutDown stops a temporary server. In a container without an init process, the stopped server stays a zombie, for which Bazel's client
+// would wait more than a minute.
+func shutDown(ctx context.Context, bazel graph.Bazel) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	_ = bazel.Command(ctx, "shutdown").Run()
+}
+
+func removeReadOnly(dir string) error {
+	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			err = os.Chmod(name, 0o700)
+		}
+		return err
+	})
+	return errors.Join(err, os.RemoveAll(dir))
+}

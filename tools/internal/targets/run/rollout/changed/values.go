@@ -1,0 +1,123 @@
+package changed
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
+)
+
+// valuesOf returns the variable and backend files of a root.
+func (c *Change) valuesOf(g *graph.Graph, root *graph.Rule) (files []string) {
+	names, _ := g.Files(slices.Concat(root.Attribute("var_files").List, root.Attribute("backend_files").List))
+	for _, name := range names {
+		files = append(files, c.path(name))
+	}
+	if module := g.Module(root); module != nil {
+		dir, _ := c.directory(g, module)
+		files = append(files, c.flagFiles(dir, root)...)
+	}
+	return files
+}
+
+// flagFiles returns the files that TF_CLI_ARGS* may name, in the shell or in a root's env.
+func (c *Change) flagFiles(dir string, root *graph.Rule) (files []string) {
+	var own process.Env
+	for _, entry := range root.Attribute("env").Dict {
+		own = append(own, entry.Key+"="+entry.Value)
+	}
+	caller, err := filepath.EvalSymlinks(c.Caller)
+	if err != nil || c.Caller == "" {
+		caller = c.workspace
+	}
+	for _, name := range slices.Concat(deployment.FlagFiles(c.options.Inputs.Environ), deployment.FlagFiles(own)) {
+		files = append(files, filepath.ToSlash(fsutil.Absolute(dir, name)), filepath.ToSlash(fsutil.Absolute(caller, name)))
+	}
+	return files
+}
+
+// allValues returns the variable and backend files of the roots in a graph, also of those that match no pattern.
+func (c *Change) allValues(g *graph.Graph) map[string]bool {
+	files := map[string]bool{}
+	for label, rule := range g.Rules {
+		if rule.IsRoot() && label == rule.Label {
+			for _, file := range c.valuesOf(g, rule) {
+				files[file] = true
+			}
+		}
+	}
+	return files
+}
+
+// isForeign reports whether a file has the values of some root, and so counts only for those that name it.
+func (c *Change) isForeign(file string) bool {
+	return c.values[file] && !c.isAutoLoaded(file)
+}
+
+// withinModules returns a changed file at or below paths, for a root with modules in dirs. It passes over what belongs to
+// other roots, unless the configuration mentions its name.
+func (c *Change) withinModules(paths, dirs []string) string {
+	return c.withinExcept(func(file string) bool {
+		if _, concernsRoots := c.edits[file]; concernsRoots {
+			return true
+		}
+		return c.isForeign(file) && !slices.ContainsFunc(dirs, func(dir string) bool { return c.mentions(dir, path.Base(file)) })
+	}, paths...)
+}
+
+// mentions reports whether the configuration in a directory has a text outside comment lines.
+func (c *Change) mentions(dir, text string) bool {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if !filekind.IsConfiguration(entry.Name(), c.options.Tool) {
+			continue
+		}
+		for line := range strings.Lines(readText(path.Join(dir, entry.Name()))) {
+			code := strings.TrimSpace(line)
+			if strings.Contains(code, text) && !strings.HasPrefix(code, "#") && !strings.HasPrefix(code, "//") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// UnusedValues returns the changed variable and backend files that no root of a graph uses, relative to the workspace.
+func (c *Change) UnusedValues(g *graph.Graph) (names []string) {
+	candidates := slices.DeleteFunc(slices.Clone(below(c.changed, c.workspace)), func(file string) bool {
+		return !environment.HoldsValues(fsutil.Relative(c.workspace, file)) || !isFile(file) || c.isAutoLoaded(file)
+	})
+	if len(candidates) == 0 {
+		return nil
+	}
+	used := map[string]bool{}
+	for file := range c.allValues(g) {
+		used[file] = true
+		used[c.within(file)] = true // the target of a link
+	}
+	for _, file := range candidates {
+		if !used[file] {
+			names = append(names, fsutil.Relative(c.workspace, file))
+		}
+	}
+	return names
+}
+
+// isAutoLoaded reports whether a file has such a name, and stands beside a configuration. dev/terraform.tfvars does not.
+func (c *Change) isAutoLoaded(file string) bool {
+	if !filekind.IsAutoLoaded(path.Base(file)) {
+		return false
+	}
+	entries, _ := os.ReadDir(path.Dir(file))
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		return filekind.IsConfiguration(entry.Name(), c.options.Tool) || filekind.IsTest(entry.Name(), c.options.Tool)
+	})
+}

@@ -1,0 +1,154 @@
+package ci
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
+	"rules_tf_mirror/tools/internal/targets/run/rollout"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
+)
+
+// Selection says which roots a pipeline deploys, and where their plans go.
+type Selection struct {
+	Patterns, Tags []string
+	Out            string
+	All            bool // also those that no commit has affected
+}
+
+func (s Selection) scope() string {
+	words := slices.Clone(s.Patterns)
+	if len(s.Tags) > 0 {
+		words = append(words, "--tags="+strings.Join(s.Tags, ","))
+	}
+	return strings.Join(words, " ")
+}
+
+// markdown returns the summary of a run, also of a failed one.
+func (s Selection) markdown() string {
+	if text := fsutil.Load(filepath.Join(s.Out, "summary.md")); text != "" {
+		return text
+	}
+	return "## Planning failed\n\nThe log has the cause.\n"
+}
+
+// Preview plans the roots that have changed since a revision, and shows the summary on the job's page and on the pull request.
+func (j Job) Preview(ctx context.Context, s Selection, base string) error {
+	err := j.Roots(ctx, Request{Verb: "plan", Patterns: s.Patterns, Changed: base, Out: s.Out})
+	j.summarize(s.markdown())
+	if err := j.Service.Comment(ctx, j.Name, s.markdown()); err != nil { // the token of a fork's pull request cannot write
+		j.Say("warning: the comment on the pull request is not updated: %v", err)
+	}
+	return err
+}
+
+// Plan plans what may differ from the record, encrypts the plans for Apply, and says how to approve them.
+func (j Job) Plan(ctx context.Context, s Selection) error { return j.show(j.plan(ctx, s)) }
+
+func (j Job) plan(ctx context.Context, s Selection) error {
+	if err := os.Remove(j.artifact(plansFile)); err != nil && !errors.Is(err, fs.ErrNotExist) { // it must not pass for this run's
+		return err
+	}
+	if j.Key == "" {
+		return ErrNoKey
+	}
+	if utf8.RuneCountInString(j.Key) < minKeyLength {
+		j.Say("warning: %s has fewer than %d characters, so anyone who can download %s may guess it and read the secrets in the plans. "+
+			"Replace it with the output of `openssl rand -base64 32`", KeyVariable, minKeyLength, plansFile)
+	}
+	store := record.Store{Remote: j.origin(), Name: j.Name}
+	last, version, err := store.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkSaved(ctx, j.origin()); err != nil {
+		return err
+	}
+	if err := checkFinished(ctx, store); err != nil {
+		return err
+	}
+	planning, err := j.planSince(ctx, last, s)
+	if err != nil {
+		return err
+	}
+	base := ""
+	if last.Complete {
+		base = last.Commit
+	}
+	id, err := j.seal(s.Out, ticket{
+		Name: j.Name, Environment: j.Environment, Base: base, Patterns: s.Patterns, Roots: len(planning.Summary.Roots),
+		Version: version, Started: last.Started(planning), Completed: last.Completed(planning),
+	})
+	if err != nil {
+		return err
+	}
+	if len(planning.Summary.Roots) == 0 {
+		j.announce("No root is affected, so there is nothing to approve. For a change that no commit shows, such as a secret, pass `--all`.")
+		return nil
+	}
+	instructions, err := j.Service.RequestApproval(ctx, id)
+	if err != nil {
+		return err
+	}
+	j.announce(instructions)
+	return nil
+}
+
+func (j Job) planSince(ctx context.Context, last record.Record, s Selection) (p record.Planning, err error) {
+	p.Scope = s.scope()
+	if p.Commit, err = j.head(ctx); err != nil {
+		return p, err
+	}
+	request := Request{Verb: "plan", Patterns: s.Patterns, Out: s.Out, Recorded: &rollout.Recorded{
+		Roots: last.Snapshot(), Located: last.Located(), Commit: last.Commit,
+		Observe: func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
+	}}
+	if reason := j.reasonToPlanAll(ctx, last, s); reason == "" {
+		request.Changed = last.Commit
+	} else {
+		j.announce("Every root is planned, because " + reason + ".")
+	}
+	err = j.Roots(ctx, request)
+	j.summarize(s.markdown())
+	if err != nil {
+		return p, err
+	}
+	text, err := os.ReadFile(filepath.Join(s.Out, summary.JSONFile))
+	if err != nil {
+		return p, err
+	}
+	err = json.Unmarshal(text, &p.Summary)
+	return p, err
+}
+
+// reasonToPlanAll is empty if the roots that have not changed since the recorded commit are known to be applied.
+func (j Job) reasonToPlanAll(ctx context.Context, last record.Record, s Selection) string {
+	switch {
+	case last.Commit == "" && len(last.Roots) == 0:
+		return "no apply is recorded"
+	case last.Commit == "":
+		return "the tag `applied` records an incomplete apply. It has no state addresses, so check each root that starts from an empty state"
+	}
+	if _, err := j.git().Run(ctx, "merge-base", "--is-ancestor", last.Commit, "HEAD"); err != nil {
+		return fmt.Sprintf("this checkout's history lacks the commit of the last apply, %s. **These plans may undo later changes**", last.Commit)
+	}
+	switch {
+	case !last.Complete: // a comparison would miss a change that was applied and then reverted
+		return "the last apply is not known to be complete"
+	case last.Scope != s.scope():
+		return "the last apply had other patterns or tags"
+	case s.All:
+		return "this run has --all"
+	}
+	return ""
+}

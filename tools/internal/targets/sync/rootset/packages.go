@@ -1,0 +1,129 @@
+package rootset
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/targets/model/inventory"
+)
+
+// packageLister decides on the providers, remote modules and built providers that rules list.
+type packageLister struct {
+	tree  *buildtree.Tree
+	tool  provider.Tool
+	prune bool
+	built buildtree.BuiltProviders
+
+	dropsCopied bool // a new root with a rule has no state, so it is pruned
+
+	versions pin.Versions // set by Adopt
+}
+
+// isStatic reports whether the files in the checkout tell all providers and remote modules of a module.
+func isStatic(t *buildtree.Tree, d *buildtree.Directory) bool {
+	return len(d.Read.Warnings) == 0 &&
+		!slices.ContainsFunc(d.Read.Unknown, func(c config.Call) bool { return c.Source == "" }) &&
+		!slices.ContainsFunc(d.Read.Local, func(c config.Call) bool { return t.Dirs[c.Dir] != nil && t.Dirs[c.Dir].IsCustom })
+}
+
+// setPackages sets providers and remote_modules of a rule for a target of the module in d. old is the existing rule or nil.
+func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, target *pin.Target, retained []string) {
+	previous := buildtree.AttrStrings(old, "providers")
+	providers, modules := append(p.providers(target, previous), retained...), []string{}
+	if !isStatic(p.tree, d.Directory) && (old == nil || old.Attr("providers") == nil) {
+		if old != nil && old.Attr("remote_modules") != nil {
+			r.SetAttr("remote_modules", buildtree.List{Values: old.AttrStrings("remote_modules"), Explicit: true})
+		}
+		return // the target gets the whole mirror
+	}
+	for _, call := range target.Config.Calls {
+		if call.Found != nil {
+			modules = append(modules, pin.Short(call.Found.Package, p.tool))
+		}
+	}
+	if target.Config.HasUnresolved() || !isStatic(p.tree, d.Directory) { // what could not be read may need the previous entries
+		modules = append(modules, p.unreplaced(target, buildtree.AttrStrings(old, "remote_modules"))...)
+		for _, entry := range previous {
+			if _, required := target.Config.Constraints[p.address(entry)]; !required {
+				providers = append(providers, entry)
+			}
+		}
+	}
+	buildtree.SetList(r, old, "providers", buildtree.List{Values: providers, Explicit: true})
+	buildtree.SetList(r, old, "remote_modules", buildtree.List{Values: modules})
+}
+
+// providers returns the entries for the versions of a target.
+func (p packageLister) providers(target *pin.Target, previous []string) (entries []string) {
+	for a := range target.Config.Constraints {
+		name := a.Short(p.tool)
+		use := p.versions[target].Find(a.String(), "")
+		if use.Version != "" {
+			name += ":" + use.Version
+		} else if i := slices.IndexFunc(previous, func(entry string) bool { return p.address(entry) == a }); i >= 0 {
+			name = previous[i] // an outage must not erase the version that a root module has used
+		} else if use.IsNotFound {
+			continue // once listed, a misspelled source would be retained for the state
+		}
+		entries = append(entries, name)
+	}
+	return entries
+}
+
+// unreplaced returns the listed modules, except for the versions that a call has just left.
+func (p packageLister) unreplaced(target *pin.Target, listed []string) []string {
+	return slices.DeleteFunc(listed, func(name string) bool {
+		return slices.ContainsFunc(p.versions[target], func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
+	})
+}
+
+// retained returns the providers that a root module has used and no longer requires. Its state may still need them.
+func (p packageLister) retained(r *Root) []string {
+	old := cmp.Or(r.Rule, r.replaces)
+	entries := buildtree.AttrStrings(old, "providers")
+	restored, isRestored := r.restoredLists()
+	switch {
+	case r.Module == nil:
+		return nil
+	case r.Module.Read == nil: // all its files were deleted
+		return entries
+	case !r.Target.IsValid():
+		return nil // neither its rule nor its entries are touched
+	case (p.prune || p.dropsCopied && r.isNew && r.Rule != nil) && len(r.Target.Config.Unknown) == 0 && !r.Target.Config.HasUnresolved():
+		entries = buildtree.KeptStrings(old, "providers")
+	case isRestored:
+		entries = slices.Clone(restored.Providers)
+	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
+		for source, version := range r.Module.Read.Locked {
+			entries = append(entries, pin.Short(source, p.tool)+":"+version)
+		}
+	}
+	return slices.DeleteFunc(entries, func(entry string) bool {
+		_, required := r.Target.Config.Constraints[p.address(entry)]
+		_, isBuilt := p.built.Versions[p.address(entry)]
+		return required || isBuilt
+	})
+}
+
+// address returns the provider of an entry, or the zero value.
+func (p packageLister) address(entry string) provider.Address {
+	source, _ := config.SplitEntry(entry)
+	a, _ := provider.ParseAddress(source, p.tool)
+	return a
+}
+
+// restoredLists returns the pins of the entry that a root continues, if they take the place of its rule's.
+func (r *Root) restoredLists() (_ pin.Lists, ok bool) {
+	e := r.match.Entry
+	if e == nil || len(e.Providers)+len(e.Modules) == 0 {
+		return pin.Lists{}, false
+	}
+	hasOwn := r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry())
+	return pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules, IsRestored: r.Rule == nil}, !hasOwn
+}
