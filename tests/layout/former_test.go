@@ -20,7 +20,7 @@ var mayImportFormer = []string{
 	"internal/serve/records",
 	"internal/serve/served",
 	"internal/lock/history",
-	"internal/lock/syncer",
+	"internal/lock/locktarget",
 }
 
 func TestFewPackagesImportFormer(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
 )
 
@@ -53,6 +53,6 @@ func TestPublicAPIOfLists(t *testing.T) {
 	w.move("lib", "modules")
 	w.remove("deleted")
 	w.write("added/versions.tf", needs("widget", "~> 1.0"))
-	same("moved", []syncer.Move{{From: "prod", To: "live"}}, w.syncReport(0).Moved) // only the inventory's roots
-	same("moved in the next run", []syncer.Move{}, w.syncReport(0).Moved)
+	same("moved", []locktarget.Move{{From: "prod", To: "live"}}, w.syncReport(0).Moved) // only the inventory's roots
+	same("moved in the next run", []locktarget.Move{}, w.syncReport(0).Moved)
 }

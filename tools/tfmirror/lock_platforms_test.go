@@ -7,7 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 )
 
 const onWindows = "windows_amd64"
@@ -63,7 +63,7 @@ func TestUpgradeWaitsForLockedPlatforms(t *testing.T) {
 			w := newLateTeam(t, prepare)
 			w.lock(codeInput, "--upgrade="+sourceNamed("widget"))
 			var report struct {
-				HeldBack []syncer.HeldBack `json:"held_back"`
+				HeldBack []locktarget.HeldBack `json:"held_back"`
 			}
 			w.must(json.Unmarshal([]byte(w.lock(0, "--upgrade", "--json")), &report))
 			if len(report.HeldBack) == 0 || !strings.Contains(report.HeldBack[0].Reason, lostPlatforms) {

@@ -13,7 +13,7 @@ import (
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
 )
 
 const (
@@ -111,7 +111,7 @@ func TestLargeFirstLockResumesAfterBlock(t *testing.T) {
 			w := newCompany(t)
 			w.inVirtualTime(func() {
 				w.limitRate(func(number int) bool { return number > quota })
-				var report struct{ Providers []lock.Row }
+				var report struct{ Providers []verifier.Row }
 				w.must(json.Unmarshal([]byte(w.lock(codeNetwork, "--json")), &report))
 				failed := 0
 				for _, row := range report.Providers {

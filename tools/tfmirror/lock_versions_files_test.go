@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -147,7 +147,7 @@ func TestPromotionDoesNotWarnOfAProviderThatOnlyProdHas(t *testing.T) {
 	w.publish("widget", "1.1.0")
 	w.lock(0, "--upgrade", "--root=//dev/...")
 	w.commit()
-	var report syncer.LockJSON
+	var report locktarget.LockJSON
 	w.must(json.Unmarshal([]byte(w.promote(promotion("--upgrade")...)), &report))
 	w.expectSame("warnings", []string{}, report.Warnings)
 	w.expect("prod/app", "gadget:1.0.0 widget:1.1.0")

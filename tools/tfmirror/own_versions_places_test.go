@@ -107,7 +107,8 @@ func TestDirectoryWithAFileAndASection(t *testing.T) {
 	w.lock(codeInput, "--check")
 	w.lock(codeInput)
 	w.expectClean()
-	if _, err := (tfversions.Checkout{Dir: w.dir, Top: ".", Tool: provider.Terraform}).Record("prod"); !errors.Is(err, tfversions.ErrTwoRecords) {
+	if _, err := (tfversions.Checkout{Dir: w.dir, Top: ".", Tool: provider.Terraform}).Record("prod"); !errors.Is(err,
+		tfversions.ErrTwoRecords) {
 		t.Errorf("a run gets the error %v", err)
 	}
 	w.remove(versionsOfDir("prod"))

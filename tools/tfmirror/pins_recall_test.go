@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
@@ -160,7 +160,7 @@ func TestRenamedEnvironmentTakesItsPinOnRequest(t *testing.T) {
 	w.commit()
 	w.sync(codeInput, "--moved=//stacks/app:typo=//stacks/app:live")
 	r := w.syncReport(0, "--moved=//stacks/app:prod=//stacks/app:live")
-	if want := []syncer.Rename{{From: "//stacks/app:prod", To: "//stacks/app:live"}}; !slices.Equal(r.Renamed, want) {
+	if want := []locktarget.Rename{{From: "//stacks/app:prod", To: "//stacks/app:live"}}; !slices.Equal(r.Renamed, want) {
 		t.Errorf("renamed: %v", r.Renamed)
 	}
 	w.expect("stacks/app:live", "widget:1.0.0")
@@ -188,7 +188,9 @@ func TestPinsOfAnInventoryThatIsBehind(t *testing.T) {
 		w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
 		w.deleteRoot("stacks/app", "prod")
 	}
-	printsPins := func(r syncer.Report) bool { return strings.Contains(strings.Join(r.Warnings, "\n"), "widget:1.0.0") }
+	printsPins := func(r locktarget.Report) bool {
+		return strings.Contains(strings.Join(r.Warnings, "\n"), "widget:1.0.0")
+	}
 	const moved = "--moved=//stacks/app:prod=//stacks/app:live"
 	for name, story := range map[string]func(*team){
 		"the rule wins": func(w *team) {

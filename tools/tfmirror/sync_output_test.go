@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 )
 
 func TestSyncIsBrief(t *testing.T) {
@@ -20,7 +20,7 @@ func TestSyncIsBrief(t *testing.T) {
 	w.sync(0)
 
 	w.write("BUILD.bazel", w.read("BUILD.bazel")+"\n# tf:environments envs=dev workspace={env}\n")
-	var report syncer.Report
+	var report locktarget.Report
 	if out := w.sync(1, "--check", "--json"); json.NewDecoder(strings.NewReader(out[strings.Index(out, "{\n"):])).Decode(&report) != nil {
 		t.Fatalf("invalid JSON:\n%s", out)
 	}

@@ -105,7 +105,8 @@ func TestUpgradeReplacesATemplateThatIsGone(t *testing.T) {
 	gone := strings.Repeat("1", 40)
 	p, _, err := w.facts().ModulePackage(catalogBranch)
 	w.must(err)
-	for _, name := range []string{bazelLock, "providers.json", "live/dev/locked.tfversions", "live/prod/locked.tfversions"} { // as after a force push
+	// As after a force push.
+	for _, name := range []string{bazelLock, "providers.json", "live/dev/locked.tfversions", "live/prod/locked.tfversions"} {
 		w.write(name, strings.ReplaceAll(w.read(name), p.Commit, gone))
 	}
 	w.write(prodStack, branchBlocks+"# edited\n")

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -18,7 +18,7 @@ import (
 const maxSummary = 1_000_000
 
 // appendSummary writes a line for each change of each directory.
-func appendSummary(name string, r *syncer.LockReport, tool provider.Tool) error {
+func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) error {
 	isForgotten := r.IsForgotten && len(r.Differences) > 0 // so its changes are not in the commit
 	var warnings []string
 	for _, warning := range r.NewSigners {

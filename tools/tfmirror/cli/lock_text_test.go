@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/lock/syncer"
-	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
 )
 
 func TestSummaryStaysTextAndFits(t *testing.T) {
@@ -26,15 +26,15 @@ func TestSummaryStaysTextAndFits(t *testing.T) {
 
 func TestFailedCheckBeginsWithItsCure(t *testing.T) {
 	flags := lockFlags{target: "//x:lock", lockfile: "MODULE.bazel.lock"}
-	for name, d := range map[string]lock.Difference{
+	for name, d := range map[string]verifier.Difference{
 		"outdated":     {IsOutdated: true},
 		"contradicted": {IsContradicted: true},
 		"overruled":    {IsOutdated: true, OffersUpgrade: true},
 	} {
 		for _, uncommitted := range [][]string{nil, {"acme/demo"}} {
 			d.File, d.Name = flags.lockfile, "entry"
-			var r syncer.LockReport
-			r.Differences = []lock.Difference{d}
+			var r locktarget.LockReport
+			r.Differences = []verifier.Difference{d}
 			r.IsForgotten, r.Uncommitted = true, uncommitted
 			if lines := describeDifferences(flags, &r, provider.Terraform); len(lines) > 10 || !strings.Contains(lines[0], "bazel run //x:lock") {
 				t.Errorf("%s: %q", name, lines)

@@ -11,7 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/lock/syncer"
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -35,9 +35,9 @@ type whyJSON struct {
 }
 
 // view prints --tree, --why or --sbom. If it omits a selected directory, it shows the others and fails.
-func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.LockOptions) error {
-	defer debug.SetGCPercent(debug.SetGCPercent(300)) // as in syncer.Sync
-	view, err := syncer.ReadView(ctx, targets.Seam{}, o)
+func (env *environment) view(ctx context.Context, flags lockFlags, o locktarget.LockOptions) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(300)) // as in locktarget.Sync
+	view, err := locktarget.ReadView(ctx, targets.Seam{}, o)
 	if err != nil {
 		return failView(err, flags.target)
 	}
@@ -57,13 +57,13 @@ func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.Lock
 }
 
 func failView(err error, target string) error {
-	if errors.Is(err, syncer.ErrOutOfDate) {
+	if errors.Is(err, locktarget.ErrOutOfDate) {
 		return fail(codeDifference, fmt.Errorf("%w\nRun `%s` first", err, hub.LockCommandOf(target)))
 	}
 	return failRun(err)
 }
 
-func (env *environment) printView(flags lockFlags, view *syncer.View, tool provider.Tool) error {
+func (env *environment) printView(flags lockFlags, view *locktarget.View, tool provider.Tool) error {
 	switch {
 	case flags.sbom && view.Facts == nil:
 		return usagef("--sbom needs checksums that this Bazel does not record. Upgrade to Bazel 8.6 or later")

@@ -17,7 +17,8 @@ import (
 // File has the records of one file, by their directories relative to that file. The key of the directory's own record is ".".
 type File map[string]*Record
 
-const header = "# Written by tflock. Commit this file. Each version repeats the id, so that Git cannot merge another directory's upgrade here.\n"
+const header = "# Written by tflock. Commit this file. " +
+	"Each version repeats the id, so that Git cannot merge another directory's upgrade here.\n"
 
 // sectionTypes are the block types of the roles.
 var sectionTypes = map[Role]string{Directory: "directory", SharedModule: "shared_module", GeneratedUnit: "generated_unit"}

@@ -132,7 +132,8 @@ func (r *Record) Parts() Blocks {
 // IsEmpty reports whether a record says nothing, and so need not be stored.
 func (r *Record) IsEmpty() bool { return r == nil || !r.IsUnlocked && len(r.Parts()) == 0 }
 
-// NewID returns the id of a directory that has had none. It derives from the path, so two people who lock one directory write the same file.
+// NewID returns the id of a directory that has had none. It derives from the path, so two people who lock one directory write the same
+// file.
 func NewID(dir string, isTaken func(id string) bool) string {
 	for attempt := 0; ; attempt++ {
 		sum := sha256.Sum256([]byte(dir + "\n" + strconv.Itoa(attempt)))

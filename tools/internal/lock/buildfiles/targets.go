@@ -26,8 +26,8 @@ type Rules interface {
 	Written() Written
 	// Read reads the modules, and finds their roots.
 	Read(ctx context.Context, remote config.RemoteFunc) error
-	// Targets describes the modules and then the roots for package pin. Call it once.
-	Targets(generating bool, scopeOf func(dir, label string, read *config.Directory) pin.Scope) []*pin.Target
+	// Consumers describes the modules and then the roots for package pin. Call it once.
+	Consumers(generating bool, scopeOf func(dir, label string, read *config.Directory) pin.Scope) []*pin.Consumer
 	// Lists returns the versions that each rule has, by label.
 	Lists() map[string]pin.Lists
 	// MovesSince tells where the roots in the text of an earlier inventory are now. Without a valid one, it returns the moves of this run.
@@ -49,7 +49,7 @@ type Generator interface {
 	// Generate returns the edits of all generated files, in place of Repin. Call it once.
 	Generate() []buildtree.Change
 	// Summarize tells what Generate has done. Call it after any Write.
-	Summarize(ctx context.Context, newRoots []*pin.Target) Summary
+	Summarize(ctx context.Context, newRoots []*pin.Consumer) Summary
 }
 
 // Written is what the existing rules say.

@@ -34,8 +34,8 @@ type Workspace struct {
 	Lockfile   string // path of MODULE.bazel.lock
 	Extension  lockfile.ID
 	Tool       provider.Tool
-	MirrorJSON string        // relative to the workspace; may be empty
-	Targets    []*pin.Target // whose BUILD files and lock files count
+	MirrorJSON string          // relative to the workspace; may be empty
+	Consumers  []*pin.Consumer // whose BUILD files and lock files count
 	// MovesSince tells where the roots in the text of a revision's inventory are now. It may be nil, and gets nil if there is no inventory.
 	MovesSince func(inventory []byte) pin.Moves
 	Trees      *git.Trees // shared by all readers of a run; only Merge and Supply work without it
@@ -119,7 +119,7 @@ func (w Reader) readSides(ctx context.Context, m *pin.Merge, commits *git.Merge)
 	read(&m.Ours, commits.Ours)
 	read(&m.Theirs, commits.Theirs)
 	read(&m.Committed, commits.Committed)
-	if commits.Committed != "" && len(w.Targets) > 0 {
+	if commits.Committed != "" && len(w.Consumers) > 0 {
 		group.Go(func() (err error) {
 			m.Edited, err = w.Edited(ctx)
 			return err
@@ -193,7 +193,7 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 		return nil, err
 	}
 	formerPath := map[string]string{} // the path that each directory had
-	for _, dir := range directoriesOf(w.Targets) {
+	for _, dir := range directoriesOf(w.Consumers) {
 		formerPath[dir] = dir
 	}
 	for old, now := range moves {
@@ -207,9 +207,9 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 	}
 	var wanted []string
 	shared := map[string]string{} // the templates whose lock files generated units have
-	for _, t := range w.Targets {
-		if t.IsUnit() && t.Unit.HasTemplateLock {
-			shared[t.Dir] = t.Unit.Template
+	for _, c := range w.Consumers {
+		if c.IsUnit() && c.Unit.HasTemplateLock {
+			shared[c.Dir] = c.Unit.Template
 		}
 	}
 	lockOf := func(dir string) string { return path.Join(pin.LockDirOf(cmp.Or(shared[dir], dir)), lockFile) }
@@ -226,7 +226,7 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 	}
 	f.Lists, f.Locks = map[string]pin.Lists{}, map[string]map[string]string{}
 	f.Lacks = func(dir string) bool { return lacks(cmp.Or(formerPath[dir], formerOfUnit[dir], dir)) }
-	f.ReadCommitted = Reader(ctx, revision)
+	f.ReadCommitted = FilesAt(ctx, revision)
 	addLock := func(dir, name string) {
 		if text, ok := texts[name]; ok {
 			if lock, err := lockfile.ParseDependencyLock(lockFile, text, w.Tool); err == nil {
@@ -254,8 +254,8 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 	return pin.NewState(f, nil), nil
 }
 
-// Reader returns pin.Files.ReadCommitted for a revision. It reads each file once, since many directories may call one shared module.
-func Reader(ctx context.Context, revision *git.Revision) func(name string) []byte {
+// FilesAt returns pin.Files.ReadCommitted for a revision. It reads each file once, since many directories may call one shared module.
+func FilesAt(ctx context.Context, revision *git.Revision) func(name string) []byte {
 	texts := map[string][]byte{}
 	return func(name string) []byte {
 		if _, isRead := texts[name]; !isRead {
@@ -271,15 +271,15 @@ func committedDirectory(holder string) string {
 	return path.Clean(dir)
 }
 
-// directoriesOf returns those of the targets' configurations and BUILD files.
-func directoriesOf(targets []*pin.Target) []string {
+// directoriesOf returns those of the consumers' configurations and BUILD files.
+func directoriesOf(consumers []*pin.Consumer) []string {
 	dirs := map[string]bool{}
-	for _, t := range targets {
-		if t.Dir != "" {
-			dirs[t.Dir] = true
+	for _, c := range consumers {
+		if c.Dir != "" {
+			dirs[c.Dir] = true
 		}
-		if t.HasRule() {
-			dirs[pin.DirectoryOf(t.Label)] = true
+		if c.HasRule() {
+			dirs[pin.DirectoryOf(c.Label)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(dirs))

@@ -13,9 +13,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// MovedLocks returns the directories of the targets that have moved since the last commit, and had the user's lock file there.
+// MovedLocks returns the directories of the consumers that have moved since the last commit, and had the user's lock file there.
 func (w Reader) MovedLocks(ctx context.Context) map[string]bool {
-	if len(w.Targets) == 0 {
+	if len(w.Consumers) == 0 {
 		return nil
 	}
 	w.offline = true
@@ -30,10 +30,10 @@ func (w Reader) MovedLocks(ctx context.Context) map[string]bool {
 	return dirs
 }
 
-// HasLostMark reports whether plain init has rewritten a target's committed generated lock file, which would now override pins. A file
+// HasLostMark reports whether plain init has rewritten a consumer's committed generated lock file, which would now override pins. A file
 // that agreed with the pins when it was committed without the mark has become the user's.
-func (w Reader) HasLostMark(ctx context.Context, t *pin.Target, file string, text []byte, lists map[string]pin.Lists) bool {
-	contradicted := t.ContradictedPins(lists, w.Tool)
+func (w Reader) HasLostMark(ctx context.Context, c *pin.Consumer, file string, text []byte, lists map[string]pin.Lists) bool {
+	contradicted := c.ContradictedPins(lists, w.Tool)
 	if len(contradicted) == 0 {
 		return false
 	}
@@ -42,12 +42,12 @@ func (w Reader) HasLostMark(ctx context.Context, t *pin.Target, file string, tex
 		return wasGenerated
 	}
 	w.offline = true
-	w.Targets = append([]*pin.Target{t}, t.Roots...)
+	w.Consumers = append([]*pin.Consumer{c}, c.Roots...)
 	then, err := w.At(ctx, commit)
 	if err != nil {
 		return false
 	}
-	return slices.ContainsFunc(t.ContradictedPins(then.Lists, w.Tool), func(entry string) bool { return slices.Contains(contradicted, entry) })
+	return slices.ContainsFunc(c.ContradictedPins(then.Lists, w.Tool), func(entry string) bool { return slices.Contains(contradicted, entry) })
 }
 
 // replacedText returns the commit that gave a lock file its text, if there is one yet, and whether it was a generated file before.
@@ -72,7 +72,7 @@ func replacedText(ctx context.Context, file string, text []byte) (replacedIn str
 // deletedLocks returns the .terraform.lock.hcl files of a revision that the workspace no longer has. A report needs them for the versions
 // of a directory that was renamed or deleted.
 func (w Reader) deletedLocks(revision *git.Revision, tree git.Tree) (names []string) {
-	if len(w.Targets) == 0 || w.offline { // these callers compare no directories
+	if len(w.Consumers) == 0 || w.offline { // these callers compare no directories
 		return nil
 	}
 	for _, e := range tree {

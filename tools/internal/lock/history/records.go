@@ -71,6 +71,6 @@ func (w Reader) versionsFiles(revision *git.Revision, tree git.Tree) (names []st
 // convert gives the directories without a record those of a mirror_json in the former format.
 func (w Reader) convert(f *pin.Files) {
 	if w.Present != nil {
-		former.NewConversion(*f, nil, fsutil.Canonical(filepath.Dir(w.Lockfile))).Complete(f, w.Targets)
+		former.NewConversion(*f, nil, fsutil.Canonical(filepath.Dir(w.Lockfile))).Complete(f, w.Consumers)
 	}
 }

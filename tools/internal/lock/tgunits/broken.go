@@ -20,19 +20,19 @@ import (
 )
 
 // findBroken returns Units.Broken.
-func findBroken(t *buildtree.Tree, units []*unit, s stacks, stackDirs []*buildtree.Directory, o Options) (targets []*pin.Target) {
+func findBroken(t *buildtree.Tree, units []*unit, s stacks, stackDirs []*buildtree.Directory, o Options) (consumers []*pin.Consumer) {
 	add := func(d *buildtree.Directory, err error) {
 		if err == nil || d.Settings().ListsProviders {
 			return
 		}
 		messages := []string{err.Error(), "Repair " + d.Path + ". If it is a template, leave it out with --root=-//" + d.Path}
 		file := path.Join(d.Path, filekind.UnitFiles[0])
-		targets = append(targets, pin.NewUnit(file, &config.Directory{Errors: messages}, pin.Unit{}, pin.Scope{}, pin.Lock{}))
+		consumers = append(consumers, pin.NewUnit(file, &config.Directory{Errors: messages}, pin.Unit{}, pin.Scope{}, pin.Lock{}))
 	}
 	for _, u := range units {
 		switch {
 		case u.isFound, !isUnit(u.Directory):
-		case u.hasLockFile(), u.mistake != nil: // so it has a target
+		case u.hasLockFile(), u.mistake != nil: // so it has a consumer
 		case o.hasRecorded(u.Path):
 			add(u.Directory, u.checkSourceExists(t))
 		default:
@@ -42,7 +42,7 @@ func findBroken(t *buildtree.Tree, units []*unit, s stacks, stackDirs []*buildtr
 	for _, d := range stackDirs {
 		add(d, s.invalid[d.Path])
 	}
-	return targets
+	return consumers
 }
 
 // warnOfBroken names the units with a syntax error or a missing local source, which no listed provider would help. It returns the others.
@@ -55,7 +55,7 @@ func warnOfBroken(t *buildtree.Tree, units []*unit, o Options, findings *buildtr
 		switch {
 		case u.Settings().ListsProviders, !isDeployed(u.Directory, u.file):
 			others = append(others, u)
-		case isInvalid && o.hasRecorded(u.Path): // readTargets has made that an error
+		case isInvalid && o.hasRecorded(u.Path): // readConsumers has made that an error
 		case isInvalid:
 			first, _, _ := strings.Cut(u.file.Err.Error(), "\n") // the others often follow from it
 			causes = append(causes, first)

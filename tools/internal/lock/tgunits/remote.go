@@ -33,11 +33,11 @@ type Templates map[templateUse]*config.Remote
 // templateUse identifies a template, because all that one stack file generates has the same commit of it.
 type templateUse struct{ stack, source string }
 
-// Adopt takes the templates that a plan has chosen for its targets. If any is another, it returns true.
-func (all Templates) Adopt(targets []*pin.Target) (hasChanged bool) {
-	for _, t := range targets {
-		for _, call := range t.TemplateCalls() {
-			use := templateUse{t.Unit.Stack, call.Source}
+// Adopt takes the templates that a plan has chosen for its consumers. If any is another, it returns true.
+func (all Templates) Adopt(consumers []*pin.Consumer) (hasChanged bool) {
+	for _, c := range consumers {
+		for _, call := range c.TemplateCalls() {
+			use := templateUse{c.Unit.Stack, call.Source}
 			hasChanged = hasChanged || !reflect.DeepEqual(all[use], call.Found)
 			all[use] = call.Found
 		}

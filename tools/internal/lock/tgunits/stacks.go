@@ -287,7 +287,8 @@ func (s stacks) keepUnread(t *buildtree.Tree, e *terragrunt.Evaluator, o Options
 			if err := cmp.Or(s.invalid[dir], hiddenBy(s.mistakes[dir], path.Dir(file))); err != nil && !s.isExcluded(path.Dir(file)) {
 				unit := pin.Unit{Stack: path.Join(dir, filekind.StackFile)}
 				scope := pin.Scope{Gathered: true, IsMatched: o.Patterns.Match(dir), CopiesFrom: result.CopiesFrom[path.Dir(file)]}
-				result.Targets = append(result.Targets, pin.NewUnit(file, &config.Directory{Errors: []string{err.Error()}}, unit, scope, pin.Lock{}))
+				result.Consumers = append(result.Consumers,
+					pin.NewUnit(file, &config.Directory{Errors: []string{err.Error()}}, unit, scope, pin.Lock{}))
 				break
 			}
 		}

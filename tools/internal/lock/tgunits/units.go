@@ -61,9 +61,9 @@ func (o Options) hasRecorded(dir string) bool {
 
 // Units are the result of Read.
 type Units struct {
-	// Targets has one for each unit with a readable source or a lock file. Its Dir is the path of the unit's file, which sets it apart from
+	// Consumers has one for each unit with a readable source or a lock file. Its Dir is the path of the unit's file, which sets it apart from
 	// a module in the same directory.
-	Targets        []*pin.Target
+	Consumers      []*pin.Consumer
 	Declared       []provider.Address // as in config.Options
 	HasUnreadLocks bool               // their versions must stay in the mirror
 	Generated      []string           // the directories that stack files under a pattern generate
@@ -82,12 +82,12 @@ type Units struct {
 	// Unlocked has the directories of the units whose source cannot be locked, and of the stack files with such a block.
 	Unlocked map[string]bool
 
-	// Origins says where the files of each unit in Generated come from, even if that unit has no target.
+	// Origins says where the files of each unit in Generated come from, even if that unit has no consumer.
 	Origins map[string]pin.Unit
 
 	// Broken has the units and stack files that cannot run, as with a syntax error or a missing source, although locking may only warn of
 	// them: they may be templates.
-	Broken []*pin.Target
+	Broken []*pin.Consumer
 
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
@@ -209,7 +209,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	stacks.noteRunningTemplates(t, units, evaluated)
 	o.recorded = withOversized(t, units, stacks, o)
 	noteMistakes(t, units, stacks, o)
-	result.Targets = readTargets(t, units, o, shared.declared, result.CopiesFrom)
+	result.Consumers = readConsumers(t, units, o, shared.declared, result.CopiesFrom)
 	stacks.keepUnread(t, evaluator, o, &result)
 	if ignored.err != nil {
 		return Units{}, ignored.err
@@ -344,7 +344,7 @@ func (u *unit) readLock(t *buildtree.Tree) {
 	}
 }
 
-// mayCallOwnModules reports whether a unit with a remote source has subdirectories, and calls that no other target follows.
+// mayCallOwnModules reports whether a unit with a remote source has subdirectories, and calls that no other consumer follows.
 func (u *unit) mayCallOwnModules() bool {
 	if u.generated != nil {
 		return u.source.Source != "" && len(u.generated.template.Children) > 0
@@ -427,8 +427,8 @@ func (u *unit) onlyLocked() *config.Directory {
 	return &config.Directory{Locked: u.source.Lock.Versions()}
 }
 
-// target returns that of a unit whose source requires what was read.
-func (u *unit) target(t *buildtree.Tree, read *config.Directory, scope pin.Scope) *pin.Target {
+// consumer returns that of a unit whose source requires what was read.
+func (u *unit) consumer(t *buildtree.Tree, read *config.Directory, scope pin.Scope) *pin.Consumer {
 	known := pin.Unit{HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool)}
 	if u.generated != nil {
 		known = u.generated.origin()

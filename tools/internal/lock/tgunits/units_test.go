@@ -38,8 +38,8 @@ func TestNewUnitPastALimitFails(t *testing.T) {
 			units, err := tgunits.Read(t.Context(), checkout.Last.Tree, tgunits.Options{Patterns: buildtree.Patterns{"."}}, &buildtree.Findings{})
 			Check(t, err)
 			failed := 0
-			for _, target := range units.Targets {
-				failed += len(target.Config.Errors)
+			for _, consumer := range units.Consumers {
+				failed += len(consumer.Config.Errors)
 			}
 			if failed != c.failed {
 				t.Errorf("got %d errors, want %d", failed, c.failed)

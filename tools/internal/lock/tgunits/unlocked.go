@@ -29,8 +29,8 @@ func unlockedDirectories(units []*unit, all Units, o Options) map[string]bool {
 	for _, dir := range slices.Concat(all.Omitted, all.Listed) {
 		dirs[dir] = true
 	}
-	for _, t := range all.Targets { // a mistake in a stack fails the run, and leaves its file as it is
-		if dir := path.Dir(t.Unit.Stack); t.Unit.Stack != "" && len(t.Config.Errors) > 0 && !o.wasUnlocked(dir) {
+	for _, c := range all.Consumers { // a mistake in a stack fails the run, and leaves its file as it is
+		if dir := path.Dir(c.Unit.Stack); c.Unit.Stack != "" && len(c.Config.Errors) > 0 && !o.wasUnlocked(dir) {
 			delete(dirs, dir)
 		}
 	}

@@ -52,30 +52,30 @@ func (c *Conversion) needOf(call config.RemoteCall) Need {
 	return n
 }
 
-// Convert returns the records of all directories. It is exact for the targets, and has what the lock names for any other directory.
-func (c *Conversion) Convert(targets []*pin.Target) tfversions.Book {
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t *pin.Target) bool {
-		return !t.IsValid() || !t.IsRecorded() || c.files.Lacks != nil && c.files.Lacks(t.Dir)
+// Convert returns the records of all directories. It is exact for the consumers, and has what the lock names for any other directory.
+func (c *Conversion) Convert(consumers []*pin.Consumer) tfversions.Book {
+	consumers = slices.DeleteFunc(slices.Clone(consumers), func(consumer *pin.Consumer) bool {
+		return !consumer.IsValid() || !consumer.IsRecorded() || c.files.Lacks != nil && c.files.Lacks(consumer.Dir)
 	})
-	configs := c.readWithLockedModules(targets)
+	configs := c.readWithLockedModules(consumers)
 	book, isUsed := tfversions.Book{}, map[place]bool{}
-	for i, t := range targets {
-		needs := c.needsOf(t, configs[i])
+	for i, consumer := range consumers {
+		needs := c.needsOf(consumer, configs[i])
 		for _, n := range needs {
 			for _, home := range n.Homes {
 				isUsed[place{holder: home, source: n.Source}] = true
 			}
 		}
-		if book[t.LockDir()] == nil {
-			book[t.LockDir()] = &tfversions.Record{Targets: map[string]tfversions.Blocks{}}
+		if book[consumer.LockDir()] == nil {
+			book[consumer.LockDir()] = &tfversions.Record{Targets: map[string]tfversions.Blocks{}}
 		}
-		add(book[t.LockDir()], t, c.blocksFor(t.LockDir(), needs))
+		add(book[consumer.LockDir()], consumer, c.blocksFor(consumer.LockDir(), needs))
 	}
-	for i, t := range targets { // a local module may have lost a requirement since the lock, and its callers with it
-		dir, r := t.LockDir(), book[t.LockDir()]
+	for i, consumer := range consumers { // a local module may have lost a requirement since the lock, and its callers with it
+		dir, r := consumer.LockDir(), book[consumer.LockDir()]
 		r.Blocks = append(r.Blocks, c.others(dir, r.Blocks)...)
 		for _, call := range configs[i].Local {
-			home := t.CalledDir(call, c.Dir)
+			home := consumer.CalledDir(call, c.Dir)
 			for _, source := range c.sources[home] {
 				at := place{holder: home, source: source.Source}
 				if len(c.mentions[at]) > 0 && !isUsed[at] && len(r.Blocks.Of(at.source)) == 0 {
@@ -93,7 +93,7 @@ func (c *Conversion) Convert(targets []*pin.Target) tfversions.Book {
 		}
 	}
 	for dir := range c.sources {
-		if _, isTarget := book[dir]; !isTarget && dir == pin.DirectoryOf(dir) {
+		if _, isConsumer := book[dir]; !isConsumer && dir == pin.DirectoryOf(dir) {
 			book[dir] = c.Record(dir)
 		}
 	}
@@ -102,9 +102,9 @@ func (c *Conversion) Convert(targets []*pin.Target) tfversions.Book {
 }
 
 // Stated is Convert without the versions that only the facts select. Once a lockfile has been migrated, those are the newest releases.
-func (c *Conversion) Stated(targets []*pin.Target) tfversions.Book {
+func (c *Conversion) Stated(consumers []*pin.Consumer) tfversions.Book {
 	if len(c.files.MirrorJSON.Record) > 0 {
-		return c.Convert(targets)
+		return c.Convert(consumers)
 	}
 	l := c.Lock
 	l.Entries, l.Items = nil, slices.DeleteFunc(slices.Clone(l.Items), func(item mirrorjson.Item) bool {
@@ -113,15 +113,15 @@ func (c *Conversion) Stated(targets []*pin.Target) tfversions.Book {
 	return NewIndex(l).Book()
 }
 
-// readWithLockedModules returns the configuration of each target. It has been read with the modules of the working tree, and another
+// readWithLockedModules returns the configuration of each consumer. It has been read with the modules of the working tree, and another
 // commit may have other releases of those.
-func (c *Conversion) readWithLockedModules(targets []*pin.Target) (configs []*config.Directory) {
+func (c *Conversion) readWithLockedModules(consumers []*pin.Consumer) (configs []*config.Directory) {
 	remote := pin.Recorded(c.files, c.workspace, c.RecordFor)
 	var jobs []config.Job
 	var stale []int
-	for i, t := range targets {
-		if configs = append(configs, t.Config); !t.Config.IsCurrent(remote) {
-			jobs, stale = append(jobs, t.Config.Again(remote)), append(stale, i)
+	for i, consumer := range consumers {
+		if configs = append(configs, consumer.Config); !consumer.Config.IsCurrent(remote) {
+			jobs, stale = append(jobs, consumer.Config.Again(remote)), append(stale, i)
 		}
 	}
 	for i, read := range config.ReadAll(jobs) {
@@ -130,9 +130,9 @@ func (c *Conversion) readWithLockedModules(targets []*pin.Target) (configs []*co
 	return configs
 }
 
-func (c *Conversion) needsOf(t *pin.Target, read *config.Directory) (needs []Need) {
+func (c *Conversion) needsOf(consumer *pin.Consumer, read *config.Directory) (needs []Need) {
 	for a, constraint := range read.Constraints {
-		n := Need{Requirement: pin.OfProvider(a, constraint), WithUnit: !t.IsRoot}
+		n := Need{Requirement: pin.OfProvider(a, constraint), WithUnit: !consumer.IsRoot}
 		for _, want := range read.Wants[a] {
 			n.Homes = append(n.Homes, want.Reason().Directory(c.Dir))
 		}
@@ -144,20 +144,20 @@ func (c *Conversion) needsOf(t *pin.Target, read *config.Directory) (needs []Nee
 		}
 	}
 	for i, n := range needs {
-		if t.IsRoot && t.Listed && fact.IsRegistryModule(n.Source) {
-			needs[i].Root = t.Label
+		if consumer.IsRoot && consumer.Listed && fact.IsRegistryModule(n.Source) {
+			needs[i].Root = consumer.Label
 		}
 	}
 	return needs
 }
 
-// add puts the blocks of a target into the record of its directory. The module in that directory has been added before.
-func add(r *tfversions.Record, t *pin.Target, blocks tfversions.Blocks) {
+// add puts the blocks of a consumer into the record of its directory. The module in that directory has been added before.
+func add(r *tfversions.Record, c *pin.Consumer, blocks tfversions.Blocks) {
 	for _, b := range blocks {
 		switch own := r.Blocks.Of(b.Source); {
-		case t.IsRoot && fact.IsRegistryModule(b.Source):
+		case c.IsRoot && fact.IsRegistryModule(b.Source):
 			if ofRoot := blocks.Of(b.Source).Normal(); !ofRoot.Equal(own.Normal()) {
-				name := tfversions.TargetName(t.Dir, t.Label)
+				name := tfversions.TargetName(c.Dir, c.Label)
 				r.Targets[name] = append(r.Targets[name], b)
 			}
 		case b.Kind != pin.Provider, len(own) == 0:
@@ -169,12 +169,12 @@ func add(r *tfversions.Record, t *pin.Target, blocks tfversions.Blocks) {
 }
 
 // Complete adds the converted records to the Book of some files, for the directories that it lacks. A nil Conversion adds nothing.
-func (c *Conversion) Complete(f *pin.Files, targets []*pin.Target) {
+func (c *Conversion) Complete(f *pin.Files, consumers []*pin.Consumer) {
 	if c == nil {
 		return
 	}
 	f.Converted = map[string]bool{}
-	for dir, r := range c.Convert(targets) {
+	for dir, r := range c.Convert(consumers) {
 		if f.Book[dir] == nil {
 			f.Book[dir], f.Converted[dir] = r, true
 		}

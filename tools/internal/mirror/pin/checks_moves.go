@@ -27,11 +27,13 @@ func (c Checks) CheckMoves() error {
 }
 
 // UnclearMoves yields each new directory for which CheckMoves fails, with the error.
-func (c Checks) UnclearMoves(yield func(*Target, error) bool) {
+func (c Checks) UnclearMoves(yield func(*Consumer, error) bool) {
 	if len(c.Gone) == 0 {
 		return
 	}
-	added := filter(c.Targets, func(t *Target) bool { return t.isGathered() && !t.Listed && c.Now.Book[t.LockDir()] == nil })
+	added := filter(c.Consumers, func(consumer *Consumer) bool {
+		return consumer.isGathered() && !consumer.Listed && c.Now.Book[consumer.LockDir()] == nil
+	})
 	callersOf := callersOfBackends(c.Input)
 	for _, old := range slices.Sorted(maps.Keys(c.Gone)) {
 		r := c.Now.Book[old]
@@ -39,15 +41,16 @@ func (c Checks) UnclearMoves(yield func(*Target, error) bool) {
 			continue
 		}
 		for _, b := range r.Blocks.Where(func(b tfversions.Block) bool { return b.State == tfversions.Required && b.Version != "" }) {
-			users := filter(added, func(t *Target) bool { return len(c.inPlaceOf(t, b)) > 0 })
+			users := filter(added, func(consumer *Consumer) bool { return len(c.inPlaceOf(consumer, b)) > 0 })
 			// A library can explain a block, as after a rename of its parent. It follows its callers, so it needs no --moved.
 			candidates := preferCallers(except(likeliest(old, users), c.libraries.isCalled), callersOf)
-			for _, t := range except(candidates, func(t *Target) bool { return slices.Contains(c.inPlaceOf(t, b), b.Version) }) {
-				from, to := c.widestMove(old, t.LockDir())
+			hasIt := func(consumer *Consumer) bool { return slices.Contains(c.inPlaceOf(consumer, b), b.Version) }
+			for _, consumer := range except(candidates, hasIt) {
+				from, to := c.widestMove(old, consumer.LockDir())
 				err := fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add %s\n"+
-					"Otherwise, to drop its versions, add %s", old, module.Shown(Short(b.Source, c.Now.Tool)), b.Version, t.LockDir(),
-					c.inPlaceOf(t, b)[0], otherCandidates(candidates, t), shell.Word("--moved="+from+"="+to), shell.Word("--deleted="+old))
-				if !yield(t, err) {
+					"Otherwise, to drop its versions, add %s", old, module.Shown(Short(b.Source, c.Now.Tool)), b.Version, consumer.LockDir(),
+					c.inPlaceOf(consumer, b)[0], otherCandidates(candidates, consumer), shell.Word("--moved="+from+"="+to), shell.Word("--deleted="+old))
+				if !yield(consumer, err) {
 					return
 				}
 			}
@@ -56,16 +59,17 @@ func (c Checks) UnclearMoves(yield func(*Target, error) bool) {
 }
 
 // inPlaceOf returns the versions or commits that a new directory gets where it could have kept that of a block.
-func (c Checks) inPlaceOf(t *Target, b tfversions.Block) (versions []string) {
-	for _, use := range c.Versions[t].of(b.Source) {
+func (c Checks) inPlaceOf(consumer *Consumer, b tfversions.Block) (versions []string) {
+	for _, use := range c.Versions[consumer].of(b.Source) {
 		isUpgraded := use.origin == Requested && compareVersions(use.Version, b.Version) > 0
 		if use.origin != LockFile && !isUpgraded && use.Allows(b.Version) {
 			versions = append(versions, only(use.Version)...)
 		}
 	}
-	isUpgraded := c.Upgrade.movesBranch(t, b.Source) && !c.Upgrade.promotes(b.Source) || c.Upgrade.replaces(Module, b.Source, c.Now.Tool)
-	followsStack := len(c.LockedStackOf(t, b.Source)) > 0
-	for _, call := range t.Config.Calls {
+	isUpgraded := c.Upgrade.movesBranch(consumer, b.Source) && !c.Upgrade.promotes(b.Source) ||
+		c.Upgrade.replaces(Module, b.Source, c.Now.Tool)
+	followsStack := len(c.LockedStackOf(consumer, b.Source)) > 0
+	for _, call := range consumer.Config.Calls {
 		if branchOf(call.Source, c.Now.Tool) == b.Source && !isUpgraded && !followsStack {
 			versions = append(versions, cmp.Or(c.commits[cmp.Or(call.Found, &config.Remote{}).Package], "another commit"))
 		}
@@ -82,11 +86,11 @@ func (in Input) IsDeleted(holder string) bool {
 
 // preferCallers drops the modules that have a backend block and are called, unless nothing else remains. When a root module becomes a
 // unit, its code often moves to such a module, and its state to the unit.
-func preferCallers(targets []*Target, callersOf map[*Target][]*Target) []*Target {
-	if callers := filter(targets, func(t *Target) bool { return len(callersOf[t]) == 0 }); len(callers) > 0 {
+func preferCallers(consumers []*Consumer, callersOf map[*Consumer][]*Consumer) []*Consumer {
+	if callers := filter(consumers, func(c *Consumer) bool { return len(callersOf[c]) == 0 }); len(callers) > 0 {
 		return callers
 	}
-	return targets
+	return consumers
 }
 
 // widestMove returns the highest parents whose move explains that of a directory, so that one flag covers its siblings too. Such a parent
@@ -94,7 +98,7 @@ func preferCallers(targets []*Target, callersOf map[*Target][]*Target) []*Target
 func (c Checks) widestMove(from, to string) (string, string) {
 	for path.Base(from) == path.Base(to) {
 		parent := path.Dir(from)
-		remains := slices.ContainsFunc(c.Targets, func(t *Target) bool { return strings.HasPrefix(t.Dir+"/", parent+"/") })
+		remains := slices.ContainsFunc(c.Consumers, func(consumer *Consumer) bool { return strings.HasPrefix(consumer.Dir+"/", parent+"/") })
 		if parent == "." || path.Dir(to) == "." || remains || c.Now.Book[parent] != nil {
 			break
 		}
@@ -103,20 +107,20 @@ func (c Checks) widestMove(from, to string) (string, string) {
 	return from, to
 }
 
-// likeliest returns the targets whose paths end most like a former one. It only decides which move the question offers.
-func likeliest(old string, targets []*Target) []*Target {
+// likeliest returns the consumers whose paths end most like a former one. It only decides which move the question offers.
+func likeliest(old string, consumers []*Consumer) []*Consumer {
 	longest := 0
-	for _, t := range targets {
-		longest = max(longest, commonSuffix(old, t.LockDir()))
+	for _, c := range consumers {
+		longest = max(longest, commonSuffix(old, c.LockDir()))
 	}
-	return filter(targets, func(t *Target) bool { return commonSuffix(old, t.LockDir()) == longest })
+	return filter(consumers, func(c *Consumer) bool { return commonSuffix(old, c.LockDir()) == longest })
 }
 
-func otherCandidates(candidates []*Target, offered *Target) string {
+func otherCandidates(candidates []*Consumer, offered *Consumer) string {
 	var dirs []string
-	for _, t := range candidates {
-		if t.LockDir() != offered.LockDir() {
-			dirs = append(dirs, t.LockDir())
+	for _, c := range candidates {
+		if c.LockDir() != offered.LockDir() {
+			dirs = append(dirs, c.LockDir())
 		}
 	}
 	if len(dirs) == 0 {

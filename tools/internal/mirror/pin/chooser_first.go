@@ -18,14 +18,14 @@ type place struct{ holder, source string }
 
 // withReturning puts a version that a use has had before in the place of a current block. That is its own removed block, or else the block
 // that it has taken along from another directory.
-func (c chooser) withReturning(t *Target, use Use, s situation) situation {
-	if use.Newest(c.Now.listed(t, use)) != "" || t.hasCallers {
+func (c chooser) withReturning(consumer *Consumer, use Use, s situation) situation {
+	if use.Newest(c.Now.listed(consumer, use)) != "" || consumer.hasCallers {
 		return s
 	}
-	version := c.Now.removed(t, use)
+	version := c.Now.removed(consumer, use)
 	if version != "" && !c.Excluded.Has(use.Source, version) && c.answers.unrecalled[Requirement{use.Kind, use.Source, version}] == nil {
 		s.pinned, s.old, s.isRecalled = only(version), "", true
-	} else if from := c.formerHome(t, use.Call); from != nil && len(s.pinned) == 0 {
+	} else if from := c.formerHome(consumer, use.Call); from != nil && len(s.pinned) == 0 {
 		s.pinned = only(use.Newest(c.Now.pinned(from, use)))
 	}
 	return s
@@ -34,22 +34,22 @@ func (c chooser) withReturning(t *Target, use Use, s situation) situation {
 // findMovedBlocks returns the former directory of each module that exactly one directory loses, and exactly one gains. A team splits a
 // state in that way, and its resources have been applied with the version of the former directory. A copy of prod removes nothing, so it
 // never gets dev's version.
-func findMovedBlocks(in Input, l libraries) map[place]*Target {
-	losers, winners := map[string][]*Target{}, map[string][]*Target{} // by source
-	for _, t := range except(filter(in.Targets, (*Target).isGathered), l.isCalled) {
-		if t.peer != nil && t.peer.Gathered && !t.IsUnit() { // the unit stands for both
+func findMovedBlocks(in Input, l libraries) map[place]*Consumer {
+	losers, winners := map[string][]*Consumer{}, map[string][]*Consumer{} // by source
+	for _, c := range except(filter(in.Consumers, (*Consumer).isGathered), l.isCalled) {
+		if c.peer != nil && c.peer.Gathered && !c.IsUnit() { // the unit stands for both
 			continue
 		}
-		for _, b := range in.Now.lostModules(t) {
-			losers[b.Source] = slices.Compact(append(losers[b.Source], t))
+		for _, b := range in.Now.lostModules(c) {
+			losers[b.Source] = slices.Compact(append(losers[b.Source], c))
 		}
-		for _, call := range t.callsInDirectory() {
-			if source := sourceOf(sourceQuestion{call.Source, in.Now.Tool}).Package; !call.IsNested && !in.Now.has(t, source) {
-				winners[source] = slices.Compact(append(winners[source], t))
+		for _, call := range c.callsInDirectory() {
+			if source := sourceOf(sourceQuestion{call.Source, in.Now.Tool}).Package; !call.IsNested && !in.Now.has(c, source) {
+				winners[source] = slices.Compact(append(winners[source], c))
 			}
 		}
 	}
-	moved := map[place]*Target{}
+	moved := map[place]*Consumer{}
 	for source, from := range losers {
 		if to := winners[source]; len(from) == 1 && len(to) == 1 {
 			moved[place{to[0].LockDir(), source}] = from[0]
@@ -59,23 +59,23 @@ func findMovedBlocks(in Input, l libraries) map[place]*Target {
 }
 
 // lostModules returns the current blocks of the modules that a directory no longer calls.
-func (s *State) lostModules(t *Target) tfversions.Blocks {
+func (s *State) lostModules(c *Consumer) tfversions.Blocks {
 	isCalled := map[string]bool{}
-	for _, call := range t.callsInDirectory() {
+	for _, call := range c.callsInDirectory() {
 		isCalled[sourceOf(sourceQuestion{call.Source, s.Tool}).Package] = true
 	}
-	return s.Book[t.LockDir()].All().Where(func(b tfversions.Block) bool { return b.Kind == Module && b.IsCurrent() && !isCalled[b.Source] })
+	return s.Book[c.LockDir()].All().Where(func(b tfversions.Block) bool { return b.Kind == Module && b.IsCurrent() && !isCalled[b.Source] })
 }
 
 // formerHome returns the directory from which the module block that leads to a call has moved, or nil.
-func (c chooser) formerHome(t *Target, call config.RemoteCall) *Target {
+func (c chooser) formerHome(consumer *Consumer, call config.RemoteCall) *Consumer {
 	if len(c.moved) == 0 {
 		return nil
 	}
 	for call.Parent != nil {
 		call = *call.Parent
 	}
-	return c.moved[place{t.LockDir(), sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package}]
+	return c.moved[place{consumer.LockDir(), sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package}]
 }
 
 // usage has the distinct pairs of a constraint and a version that deployed directories have, by source. A Git ref has commits.
@@ -89,11 +89,11 @@ func findUsage(in Input, l libraries) usage {
 			u[r.Source] = append(u[r.Source], e)
 		}
 	}
-	for _, t := range except(filter(in.Targets, (*Target).hasConfig), l.isCalled) {
-		for _, use := range t.beforeRun().required(in.Now.Tool) {
-			add(use.Requirement, use.Newest(in.Now.pinned(t, use)))
+	for _, c := range except(filter(in.Consumers, (*Consumer).hasConfig), l.isCalled) {
+		for _, use := range c.beforeRun().required(in.Now.Tool) {
+			add(use.Requirement, use.Newest(in.Now.pinned(c, use)))
 		}
-		for _, b := range in.Now.Book[t.LockDir()].All() { // also those of a directory that cannot be read, whose constraints are unknown
+		for _, b := range in.Now.Book[c.LockDir()].All() { // also those of a directory that cannot be read, whose constraints are unknown
 			if b.State == tfversions.Required {
 				add(Requirement{b.Kind, b.Source, b.Version}, b.Version)
 			}
@@ -107,7 +107,7 @@ func findUsage(in Input, l libraries) usage {
 
 // OldestInUse returns a function that gives the oldest version which the directories use for a constraint, or "".
 func OldestInUse(in Input) func(Requirement) string {
-	in.Targets = ownTargets(in)
+	in.Consumers = ownConsumers(in)
 	return findUsage(in, findLibraries(in)).oldestFor
 }
 
@@ -122,7 +122,7 @@ func (u usage) oldestFor(r Requirement) string {
 
 // withOthers adds the versions that a use may take from other directories. The oldest one for its constraint comes first, because a newer
 // one may be dev's trial.
-func (c chooser) withOthers(t *Target, use Use, s situation) situation {
+func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation {
 	s.workspace = c.locked[use.Source]
 	if c.HandWritten || use.Newest(s.pinned) != "" {
 		return s
@@ -134,7 +134,8 @@ func (c chooser) withOthers(t *Target, use Use, s situation) situation {
 	switch {
 	case same != "" && had == "":
 		s.workspace = only(same)
-		if t.IsMatched && !t.Listed && c.Now.hasProviders(t) { // with_mirror may have guessed the version in the untracked file
+		// with_mirror may have guessed the version in the untracked file.
+		if consumer.IsMatched && !consumer.Listed && c.Now.hasProviders(consumer) {
 			s.untracked = nil
 		}
 	case same != "" && isNewer(same) && isLockedConstraint:
@@ -151,16 +152,16 @@ func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
 	before := len(c.unrecalled)
 	for _, f := range slices.Concat(c.FailedQueries, failures) {
 		isRecalled := func(use Use) bool { return use.IsRecalled && use.Version == f.Version }
-		hasIt := func(t *Target) bool {
-			uses := slices.Clip(p.Versions[t])
-			for _, call := range t.Config.Calls { // a plan has no use for a call that has failed
+		hasIt := func(consumer *Consumer) bool {
+			uses := slices.Clip(p.Versions[consumer])
+			for _, call := range consumer.Config.Calls { // a plan has no use for a call that has failed
 				if call.Found == nil {
-					uses = append(uses, c.chooserFor(p).chooseCall(t, call))
+					uses = append(uses, c.chooserFor(p).chooseCall(consumer, call))
 				}
 			}
 			return slices.ContainsFunc(uses.of(f.Source), isRecalled)
 		}
-		if (isDenied(f.Err) || fact.KindOf(f.Err).Refused()) && slices.ContainsFunc(filter(p.Targets, (*Target).hasConfig), hasIt) {
+		if (isDenied(f.Err) || fact.KindOf(f.Err).Refused()) && slices.ContainsFunc(filter(p.Consumers, (*Consumer).hasConfig), hasIt) {
 			c.unrecalled[Requirement{f.Kind, f.Source, f.Version}] = f.Err
 			// If something else needs the version, the next plan meets the failure again.
 			isSame := func(other Failure) bool { return other.Source == f.Source && other.Version == f.Version }

@@ -20,19 +20,19 @@ func allocationsOfLead(t *testing.T, levels, width int) float64 {
 	}
 	in := c.input(t)
 	count := 1
-	for _, target := range in.Targets {
-		if target.IsRoot {
+	for _, consumer := range in.Consumers {
+		if consumer.IsRoot {
 			continue // it shares the Config of its module
 		}
 		for i := range count {
-			target.Config.Calls = append(target.Config.Calls, config.RemoteCall{
+			consumer.Config.Calls = append(consumer.Config.Calls, config.RemoteCall{
 				Source: "acme/net/aws", Version: "~> 1.0", Address: fmt.Sprint("module.m", i), File: "last/main.tf", Line: 1,
 			})
 		}
 		count *= width
 	}
 	chooser := newChooser(in, nil, NewCatalog(provider.Terraform, in.Now.Facts).Answers)
-	last := in.Targets[0]
+	last := in.Consumers[0]
 	return testing.AllocsPerRun(1, func() {
 		if use := chooser.chooseCall(last, last.Config.Calls[0]); use.Source == "" || use.Version != "" {
 			t.Fatalf("got %+v, want a use that waits for its callers", use)

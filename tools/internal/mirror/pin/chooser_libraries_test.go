@@ -47,17 +47,17 @@ func (c collection) input(t *testing.T) Input {
 		if m.hasRoot {
 			NewRoot(dir, Rule{Label: "//" + m.dir + ":tf", Listed: true})
 		}
-		for _, target := range dir.withRoots() {
-			in.Targets = append(in.Targets, target)
+		for _, consumer := range dir.withRoots() {
+			in.Consumers = append(in.Consumers, consumer)
 			if m.pin != "" {
-				f.Lists[target.Label] = Lists{IsRoot: target.IsRoot, Present: true, Providers: []string{"acme/widget:" + m.pin}}
+				f.Lists[consumer.Label] = Lists{IsRoot: consumer.IsRoot, Present: true, Providers: []string{"acme/widget:" + m.pin}}
 				locked = append(locked, m.pin)
 			}
 		}
 	}
 	if !c.handWritten {
 		f.Book = tfversions.Book{"others": {Blocks: tfversions.Blocks{{Kind: Provider, Source: widget, Version: locked[0]}}}}
-		in.Targets = append(in.Targets, NewDirectory("others", &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
+		in.Consumers = append(in.Consumers, NewDirectory("others", &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
 	}
 	for _, version := range locked {
 		f.Facts.Set(fact.VerifiedKeyOf(widget, version), struct{}{})
@@ -83,7 +83,7 @@ func (c collection) choose(t *testing.T) (version string, queried []string) {
 		versions = chooser.chooseAll()
 	}
 	slices.Sort(queried)
-	return describe(versions[in.Targets[0]])[0], slices.Compact(queried)
+	return describe(versions[in.Consumers[0]])[0], slices.Compact(queried)
 }
 
 func TestLibraries(t *testing.T) {

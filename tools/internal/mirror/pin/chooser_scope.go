@@ -12,10 +12,10 @@ func (c chooser) rootFlags(name, subdir string) []string {
 	isAffected := func(call config.RemoteCall, locked string) bool {
 		return locked == name && (subdir == "" || sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Subdir == subdir)
 	}
-	return c.FlagsForCalls(module.WithoutCommit(source), func(t *Target, call config.RemoteCall) bool {
-		if use := c.chooseCall(t, call); use.Source != "" {
+	return c.FlagsForCalls(module.WithoutCommit(source), func(consumer *Consumer, call config.RemoteCall) bool {
+		if use := c.chooseCall(consumer, call); use.Source != "" {
 			return isAffected(call, use.Source+"/"+use.Version)
 		}
-		return isAffected(call, packageOfCall(c.lockedSource(t, call), c.Now.Tool))
+		return isAffected(call, packageOfCall(c.lockedSource(consumer, call), c.Now.Tool))
 	})
 }

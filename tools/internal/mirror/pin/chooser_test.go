@@ -66,9 +66,9 @@ func (a app) input(t *testing.T) Input {
 	for _, label := range []string{"//app:dev", "//app:prod"} {
 		NewRoot(dir, Rule{Label: label, Listed: true})
 	}
-	in.Targets = dir.withRoots()
+	in.Consumers = dir.withRoots()
 	for _, version := range minorVersions(a.workspace) {
-		in.Targets = append(in.Targets, NewDirectory("other"+version, &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
+		in.Consumers = append(in.Consumers, NewDirectory("other"+version, &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
 	}
 	if a.merge != nil {
 		in.Merge = &Merge{Base: a.state(a.merge[0]), Ours: a.state(a.merge[1]), Theirs: a.state(a.merge[2])}
@@ -79,7 +79,7 @@ func (a app) input(t *testing.T) Input {
 // catalog has the registry's answer already, and sends no request.
 func (a app) catalog(in Input) *Catalog {
 	catalog := NewCatalog(provider.Terraform, in.Now.Facts)
-	catalog.published[in.Targets[0].required(provider.Terraform)[0].Key()] = "1.9.0"
+	catalog.published[in.Consumers[0].required(provider.Terraform)[0].Key()] = "1.9.0"
 	if a.hasFailed {
 		for key, version := range catalog.published {
 			r, _ := parseKey(key)
@@ -135,9 +135,9 @@ func TestChooseAll(t *testing.T) {
 		},
 	} {
 		in := c.input(t)
-		in.Targets = ownTargets(in)
+		in.Consumers = ownConsumers(in)
 		versions := newChooser(in, nil, c.catalog(in).Answers).chooseAll()
-		got := append(describe(versions[in.Targets[1]]), describe(versions[in.Targets[2]])...)
+		got := append(describe(versions[in.Consumers[1]]), describe(versions[in.Consumers[2]])...)
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -146,7 +146,7 @@ func TestChooseAll(t *testing.T) {
 
 func TestEachCallHasItsBlock(t *testing.T) {
 	t.Parallel()
-	root := &Target{Rule: Rule{Label: "//app:prod", Listed: true}, Dir: "app", IsRoot: true, Config: &config.Directory{}}
+	root := &Consumer{Rule: Rule{Label: "//app:prod", Listed: true}, Dir: "app", IsRoot: true, Config: &config.Directory{}}
 	f := Files{Tool: provider.Terraform, Lists: map[string]Lists{
 		root.Label: {IsRoot: true, Present: true, Modules: []string{"acme/net/aws/1.1.0", "acme/net/aws/1.2.0"}},
 	}}
@@ -157,7 +157,7 @@ func TestEachCallHasItsBlock(t *testing.T) {
 		block := tfversions.Block{Kind: Module, Source: netSource, Version: version, Calls: []string{site}}
 		f.Book["app"].Targets[":prod"] = append(f.Book["app"].Targets[":prod"], block)
 	}
-	versions := newChooser(Input{Targets: []*Target{root}, Now: NewState(f, nil)}, nil, Answers{}).chooseAll()
+	versions := newChooser(Input{Consumers: []*Consumer{root}, Now: NewState(f, nil)}, nil, Answers{}).chooseAll()
 	if got := fmt.Sprint(describe(versions[root])); got != "[1.2.0 1.1.0]" {
 		t.Errorf("got %s", got)
 	}
@@ -181,7 +181,7 @@ func TestLaterFailureChangesOnlyTheNextPlan(t *testing.T) {
 		if got := plan.Verifying.HasFailure(widget); got == isFirst {
 			t.Errorf("plan %d: HasFailure returns %v", round, got)
 		}
-		if got := plan.Versions[plan.Targets[2]].Find(widget, "").Version; got != want {
+		if got := plan.Versions[plan.Consumers[2]].Find(widget, "").Version; got != want {
 			t.Errorf("plan %d: prod has %s, want %s", round, got, want)
 		}
 	}

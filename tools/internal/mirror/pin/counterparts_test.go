@@ -32,11 +32,11 @@ func TestClosestCounterparts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var candidates []*counterpart
 			for name := range strings.FieldsSeq(c.others + " " + c.want) {
-				target := targetNamed(name)
-				candidates = append(candidates, &counterpart{Target: target, pathParts: partsOf(target)})
+				consumer := consumerNamed(name)
+				candidates = append(candidates, &counterpart{Consumer: consumer, pathParts: partsOf(consumer)})
 			}
 			var got []string
-			for _, found := range partsOf(targetNamed(c.prod)).closest(candidates) {
+			for _, found := range partsOf(consumerNamed(c.prod)).closest(candidates) {
 				got = append(got, found.Name())
 			}
 			if !slices.Equal(got, strings.Fields(c.want)) {
@@ -46,10 +46,10 @@ func TestClosestCounterparts(t *testing.T) {
 	}
 }
 
-func targetNamed(name string) *Target {
-	t := &Target{Dir: DirectoryOf(name)}
+func consumerNamed(name string) *Consumer {
+	c := &Consumer{Dir: DirectoryOf(name)}
 	if strings.HasPrefix(name, "//") {
-		t.Label = name
+		c.Label = name
 	}
-	return t
+	return c
 }

@@ -43,9 +43,9 @@ func (r *repository) has(name, want string) {
 func (r *repository) hasCall(name, call, want string) {
 	r.Helper()
 	var got []string
-	for t, uses := range r.last.plan.Versions {
+	for c, uses := range r.last.plan.Versions {
 		for _, use := range uses {
-			if t.Name() == name && !use.Call.IsNested && strings.ReplaceAll(use.Call.Address, "module.", "") == call {
+			if c.Name() == name && !use.Call.IsNested && strings.ReplaceAll(use.Call.Address, "module.", "") == call {
 				got = append(got, use.Version)
 			}
 		}
@@ -167,7 +167,7 @@ func (r *repository) expectSame(what string, got, want []string) {
 	}
 }
 
-// checkInvariant reads the files that a run has written. The records must give each target the versions that the run has chosen, a check
+// checkInvariant reads the files that a run has written. The records must give each consumer the versions that the run has chosen, a check
 // must pass, and a second run must change nothing.
 func (r *repository) checkInvariant(first *result) {
 	r.Helper()
@@ -179,18 +179,18 @@ func (r *repository) checkInvariant(first *result) {
 	if outdated := second.plan.OutdatedRecords(second.mirror.Book); len(outdated) > 0 && !r.isHandWritten {
 		r.Errorf("the check fails for %q%s", outdated, r.records())
 	}
-	for i, t := range first.plan.Targets {
-		chosen, again := first.plan.Versions[t], second.plan.Versions[second.plan.Targets[i]]
-		r.expectSame("in a second run, "+t.Name()+" has", packagesOf(second.plan.Targets[i], again), packagesOf(t, chosen))
+	for i, c := range first.plan.Consumers {
+		chosen, again := first.plan.Versions[c], second.plan.Versions[second.plan.Consumers[i]]
+		r.expectSame("in a second run, "+c.Name()+" has", packagesOf(second.plan.Consumers[i], again), packagesOf(c, chosen))
 		for _, use := range chosen {
 			if use.Version == "" || first.plan.HandWritten {
 				continue
 			}
 			if old := again.Find(use.Source, use.Call.Site).Old; old != use.Version {
-				r.Errorf("State gives %s %s %q, want %q%s", t.Name(), use.Source, old, use.Version, r.records())
+				r.Errorf("State gives %s %s %q, want %q%s", c.Name(), use.Source, old, use.Version, r.records())
 			}
-			if found := r.lookUp(t, use); len(found) != 1 || found[0].Version != use.Version || !found[0].IsCurrent() {
-				r.Errorf("a run in %s finds %v, want %s %s%s", t.Name(), found, use.Source, use.Version, r.records())
+			if found := r.lookUp(c, use); len(found) != 1 || found[0].Version != use.Version || !found[0].IsCurrent() {
+				r.Errorf("a run in %s finds %v, want %s %s%s", c.Name(), found, use.Source, use.Version, r.records())
 			}
 		}
 	}
@@ -205,25 +205,25 @@ func (r *repository) checkInvariant(first *result) {
 	}
 }
 
-// packagesOf returns the versions of a target's uses, and the packages of its calls, whose names have any further commit.
-func packagesOf(t *pin.Target, uses pin.Uses) (all []string) {
+// packagesOf returns the versions of a consumer's uses, and the packages of its calls, whose names have any further commit.
+func packagesOf(c *pin.Consumer, uses pin.Uses) (all []string) {
 	for _, use := range uses {
 		all = append(all, use.Source+" "+use.Call.Site+" "+use.Version)
 	}
-	for _, call := range t.Config.Calls {
+	for _, call := range c.Config.Calls {
 		all = append(all, cmp.Or(call.Found, &config.Remote{}).Package)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
 // lookUp returns the blocks that a run finds for a use, as with_mirror and the targets do without a State.
-func (r *repository) lookUp(t *pin.Target, use pin.Use) tfversions.Blocks {
-	record := r.book[t.LockDir()]
+func (r *repository) lookUp(c *pin.Consumer, use pin.Use) tfversions.Blocks {
+	record := r.book[c.LockDir()]
 	blocks := record.All()
-	if t.IsUnit() {
+	if c.IsUnit() {
 		blocks = record.OfUnit(use.Source, use.Allows)
-	} else if t.IsRoot {
-		blocks = record.OfTarget(tfversions.TargetName(t.Dir, t.Label), use.Source)
+	} else if c.IsRoot {
+		blocks = record.OfTarget(tfversions.TargetName(c.Dir, c.Label), use.Source)
 	}
 	return blocks.Find(use.Source, use.Call.Site, use.Allows)
 }

@@ -39,7 +39,7 @@ func (r *repository) commit() {
 // merge commits the working tree, commits the steps of each side on a branch of its own, and starts to merge theirs into ours.
 //
 // A file that both sides have changed has a conflict. For MODULE.bazel.lock, our side is kept. providers.json has the lines of both
-// sides, which is how package syncer reads the conflict. The merge stays in progress until the next commit.
+// sides, which is how package locktarget reads the conflict. The merge stays in progress until the next commit.
 func (r *repository) merge(ours, theirs func()) {
 	r.Helper()
 	r.commit()

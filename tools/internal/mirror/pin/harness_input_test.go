@@ -60,8 +60,8 @@ func (r *repository) parseFlags(flags string) (o options) {
 // gather returns the input of a run whose lock target has the requirements ["..."].
 func (r *repository) gather(o options) pin.Input {
 	r.writeFiles()
-	targets := r.readTargets()
-	moves := movesOf(o.moved, targets)
+	consumers := r.readConsumers()
+	moves := movesOf(o.moved, consumers)
 	files := r.files(moves)
 	files.Locks = r.files(nil).Locks // the working tree has the present names
 	files.Book, files.IsHandWritten = moves.Apply(r.readBook()), r.isHandWritten
@@ -77,13 +77,13 @@ func (r *repository) gather(o options) pin.Input {
 	manifest := r.manifest()
 	files.Facts = files.PlainCommits(manifest).Over(r.facts)
 	in := pin.Input{
-		Dir: r.top, Targets: targets, Now: pin.NewState(files, pin.EntriesOf(manifest, files.Facts)),
+		Dir: r.top, Consumers: consumers, Now: pin.NewState(files, pin.EntriesOf(manifest, files.Facts)),
 		Upgrade: o.upgrade, Manifest: manifest, HasFacts: true, HandWritten: r.isHandWritten, Absent: r.absent, Deleted: o.deleted,
 		Merge: r.currentMerge(moves, files.Book), Gone: r.gone(files.Book), Units: map[string]bool{},
 	}
-	for _, t := range targets {
-		if t.IsUnit() {
-			in.Units[t.LockDir()] = true
+	for _, c := range consumers {
+		if c.IsUnit() {
+			in.Units[c.LockDir()] = true
 		}
 	}
 	return in
@@ -106,10 +106,10 @@ func (t tree) manifest() *fact.Request {
 	return m
 }
 
-func movesOf(named []moved.Move, targets []*pin.Target) pin.Moves {
+func movesOf(named []moved.Move, consumers []*pin.Consumer) pin.Moves {
 	present := map[string]bool{}
-	for _, t := range targets {
-		present[t.Dir], present[t.LockDir()] = true, true
+	for _, c := range consumers {
+		present[c.Dir], present[c.LockDir()] = true, true
 	}
 	moves := pin.MovesBelow(named, present)
 	for _, move := range named {
@@ -119,25 +119,25 @@ func movesOf(named []moved.Move, targets []*pin.Target) pin.Moves {
 	return moves
 }
 
-// readTargets returns the directories, each with its roots, and then the units.
-func (r *repository) readTargets() (targets []*pin.Target) {
+// readConsumers returns the directories, each with its roots, and then the units.
+func (r *repository) readConsumers() (consumers []*pin.Consumer) {
 	recordOf := func(dir string, _ config.RemoteCall) *tfversions.Record { return r.book[dir] }
 	reading := config.Options{Tool: tool, Base: r.top, Remote: pin.Recorded(r.files(nil), r.top, recordOf), Install: config.InstallNothing}
-	var units []*pin.Target
+	var units []*pin.Consumer
 	for _, name := range r.checkedOut() {
 		d := r.directories[name]
 		if d.hasMainTF {
-			targets = append(targets, r.readDirectory(name, d, reading)...)
+			consumers = append(consumers, r.readDirectory(name, d, reading)...)
 		}
 		if d.source != "" {
 			units = append(units, r.readUnit(name, d, reading))
 		}
 	}
-	return append(targets, units...)
+	return append(consumers, units...)
 }
 
-// readDirectory returns the target of a directory, followed by those of its roots.
-func (r *repository) readDirectory(name string, d directory, reading config.Options) []*pin.Target {
+// readDirectory returns the consumer of a directory, followed by those of its roots.
+func (r *repository) readDirectory(name string, d directory, reading config.Options) []*pin.Consumer {
 	if isLocal(d.source) {
 		reading.Copy.Source = r.abs(path.Join(name, d.source))
 	}
@@ -147,16 +147,16 @@ func (r *repository) readDirectory(name string, d directory, reading config.Opti
 	read := config.ReadAll([]config.Job{{Dir: r.abs(name), Options: reading}})[0]
 	if d.environments == "" {
 		scope := pin.Scope{Gathered: true, IsMatched: true, IsRootless: !d.hasBackend && d.source == "" && !r.isTemplate(name)}
-		return []*pin.Target{pin.NewDirectory(name, read, pin.Rule{}, scope, d.lock())}
+		return []*pin.Consumer{pin.NewDirectory(name, read, pin.Rule{}, scope, d.lock())}
 	}
 	rule := func(target string) pin.Rule {
 		return pin.Rule{Label: "//" + name + ":" + target, IsGenerated: true, Listed: true, HasKeepComment: d.isKept}
 	}
-	targets := []*pin.Target{pin.NewDirectory(name, read, rule("module"), pin.Scope{Gathered: true}, d.lock())}
+	consumers := []*pin.Consumer{pin.NewDirectory(name, read, rule("module"), pin.Scope{Gathered: true}, d.lock())}
 	for environment := range strings.FieldsSeq(d.environments) {
-		targets = append(targets, pin.NewRoot(targets[0], rule(environment)))
+		consumers = append(consumers, pin.NewRoot(consumers[0], rule(environment)))
 	}
-	return targets
+	return consumers
 }
 
 func (d directory) lock() pin.Lock { return pin.Lock{IsUntracked: d.isUntracked, IsLinked: d.isLinked} }
@@ -183,8 +183,8 @@ func (t tree) lockFileOfUnit(name string) string {
 	return t.directories[name].lockFile
 }
 
-// readUnit returns the target of a unit that package tgunits could evaluate in full.
-func (r *repository) readUnit(name string, d directory, reading config.Options) *pin.Target {
+// readUnit returns the consumer of a unit that package tgunits could evaluate in full.
+func (r *repository) readUnit(name string, d directory, reading config.Options) *pin.Consumer {
 	lock, err := lockfile.ParseDependencyLock(name, []byte(lockFileText(r.lockFileOfUnit(name))), tool)
 	r.must(err)
 	unit := config.Unit{
@@ -221,16 +221,16 @@ func (r *repository) readUnit(name string, d directory, reading config.Options) 
 }
 
 // statefulDirectories returns the units and the directories without rules, except for the libraries that others call.
-func statefulDirectories(targets []*pin.Target) map[string]bool {
+func statefulDirectories(consumers []*pin.Consumer) map[string]bool {
 	isCalled, stateful := map[string]bool{}, map[string]bool{}
-	for _, t := range targets {
-		for _, call := range t.Config.Local {
-			isCalled[t.CalledDir(call, ".")] = true
+	for _, c := range consumers {
+		for _, call := range c.Config.Local {
+			isCalled[c.CalledDir(call, ".")] = true
 		}
 	}
-	for _, t := range targets {
-		if isLibrary := t.IsRootless && isCalled[t.Dir]; t.IsMatched && !isLibrary {
-			stateful[t.LockDir()] = true
+	for _, c := range consumers {
+		if isLibrary := c.IsRootless && isCalled[c.Dir]; c.IsMatched && !isLibrary {
+			stateful[c.LockDir()] = true
 		}
 	}
 	return stateful

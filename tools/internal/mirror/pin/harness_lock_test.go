@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// The methods run, choose and verify follow syncer.settle and syncer.settlePlan. The harness omits the following, so test them in
+// The methods run, choose and verify follow locktarget.settle and locktarget.settlePlan. The harness omits the following, so test them in
 // tools/tfmirror:
 //
 //   - Every run writes. There is no --check, --base, --offline or sync, nor the lock files that only SurplusLocks or SwitchedLocks name.
@@ -20,7 +20,7 @@ import (
 //   - No package of a provider or a tool is verified. A provider fails only if it is unpublished or failToVerify names it, and a tool never
 //     fails. Only a registry module is downloaded, and its failure does not fail a hand-written module that calls it.
 //   - A recorded module is read again only under --refresh.
-//   - The failures of all choices count, including that of a provider which a lock file has only for a state (syncer.excuseAdopted).
+//   - The failures of all choices count, including that of a provider which a lock file has only for a state (locktarget.excuseAdopted).
 //   - Of pin.Lock, only IsUntracked and IsLinked are set. So there are no lock_files, and no ignored or generated lock files.
 
 // lock runs //:providers_lock with some flags, such as "--upgrade --root=//dev". The run must pass. It also checks the invariant of the
@@ -80,7 +80,7 @@ var (
 	errCheckExcluded      = errors.New("CheckExcluded")
 	errCheckTemplateLocks = errors.New("CheckTemplateLocks")
 	errCheckPromotion     = errors.New("CheckPromotion")
-	errCheckLinks         = errors.New("syncer's checkLinks")
+	errCheckLinks         = errors.New("locktarget's checkLinks")
 )
 
 // refuses expects a run to stop with an error of a kind, before it writes a file.
@@ -96,7 +96,7 @@ type result struct {
 	plan     *pin.Plan
 	mirror   pin.Mirror
 	kept     []pin.StateProvider
-	stale    []*pin.Target // whose lock files are rewritten
+	stale    []*pin.Consumer // whose lock files are rewritten
 	written  tree
 	failures []pin.Failure
 	notTaken []pin.Hold
@@ -105,10 +105,10 @@ type result struct {
 	next *result // of the following run without flags; set by checkInvariant
 }
 
-// run follows syncer.Lock: it chooses, verifies, and chooses again until nothing new fails. It leaves the working tree as it is.
+// run follows locktarget.Lock: it chooses, verifies, and chooses again until nothing new fails. It leaves the working tree as it is.
 func (r *repository) run(o options) (*result, error) {
 	in := r.gather(o)
-	if err := o.upgrade.CheckPatterns(in.Targets); err != nil {
+	if err := o.upgrade.CheckPatterns(in.Consumers); err != nil {
 		return nil, errors.Join(errCheckPatterns, err)
 	}
 	catalog := r.newCatalog(in)
@@ -169,8 +169,8 @@ func (r *repository) choose(in pin.Input, catalog *pin.Catalog, o options) (*res
 		return nil, errors.Join(errCheckStacks, err)
 	}
 
-	isPartial := !plan.HandWritten && slices.ContainsFunc(plan.Targets, plan.Versions.IsIncomplete)
-	stateful := statefulDirectories(plan.Targets)
+	isPartial := !plan.HandWritten && slices.ContainsFunc(plan.Consumers, plan.Versions.IsIncomplete)
+	stateful := statefulDirectories(plan.Consumers)
 	keeping := pin.MirrorOptions{Prune: o.prune && !isPartial && len(plan.Absent) == 0}
 	if unrequired := plan.Retention.Unrequired(stateful); keeping.Prune {
 		res.stale = append(res.stale, plan.Retention.PrunedLocks(unrequired)...)
@@ -194,8 +194,8 @@ func avoidObstacles(catalog *pin.Catalog, plan *pin.Plan) bool {
 	return wouldStop && catalog.HoldBack(plan, nil, nil)
 }
 
-func hasLinkedLock(targets []*pin.Target) bool {
-	return slices.ContainsFunc(targets, func(t *pin.Target) bool { return t.Lock.IsLinked })
+func hasLinkedLock(consumers []*pin.Consumer) bool {
+	return slices.ContainsFunc(consumers, func(c *pin.Consumer) bool { return c.Lock.IsLinked })
 }
 
 // missingPackages returns facts that mark each platform as unavailable, for the provider versions that have failed for lack of a package.
@@ -257,7 +257,7 @@ func (r *repository) verify(res *result, catalog *pin.Catalog, o options) (failu
 			facts[key] = known[key]
 		}
 	}
-	if slices.ContainsFunc(res.plan.Targets, res.plan.Versions.IsIncomplete) { // what could not be read may need any fact
+	if slices.ContainsFunc(res.plan.Consumers, res.plan.Versions.IsIncomplete) { // what could not be read may need any fact
 		maps.Copy(known, facts)
 		facts = known
 	}
@@ -300,22 +300,22 @@ func (r *repository) addWarnings(res *result) {
 
 // rewriteLockFiles updates the stale .terraform.lock.hcl files. With a hand-written mirror, it updates all, as lock_files does.
 func (r *repository) rewriteLockFiles(res *result) {
-	for _, t := range res.plan.Targets {
+	for _, c := range res.plan.Consumers {
 		var versions map[string]string
 		switch {
-		case t.IsUnit() && (res.plan.LockFiles.RewritesLock(t) || slices.Contains(res.stale, t)):
-			versions = res.plan.LockFiles.UnitLock(t).Versions
-		case t.Unit == nil && (slices.Contains(res.stale, t) || r.isHandWritten):
-			versions = res.plan.Versions[t].LockVersions()
+		case c.IsUnit() && (res.plan.LockFiles.RewritesLock(c) || slices.Contains(res.stale, c)):
+			versions = res.plan.LockFiles.UnitLock(c).Versions
+		case c.Unit == nil && (slices.Contains(res.stale, c) || r.isHandWritten):
+			versions = res.plan.Versions[c].LockVersions()
 			for _, k := range res.kept {
-				if k.Dir == t.Dir && t.Config.Locked[k.Source] != "" {
+				if k.Dir == c.Dir && c.Config.Locked[k.Source] != "" {
 					versions[k.Source] = k.Version
 				}
 			}
 		default:
 			continue
 		}
-		dir := path.Dir(t.LockFile())
+		dir := path.Dir(c.LockFile())
 		d := res.written.directories[dir]
 		d.lockFile = formatVersions(versions)
 		res.written.directories[dir] = d
@@ -324,21 +324,21 @@ func (r *repository) rewriteLockFiles(res *result) {
 
 // rewriteLists updates the lists of the rules, as sync does.
 func (r *repository) rewriteLists(res *result) {
-	for _, t := range res.plan.Targets {
-		if !t.Listed || t.HasKeepComment || !t.IsValid() {
+	for _, c := range res.plan.Consumers {
+		if !c.Listed || c.HasKeepComment || !c.IsValid() {
 			continue
 		}
-		lists := pin.Lists{IsRoot: t.IsRoot, Present: true}
-		for source, version := range res.plan.Versions[t].LockVersions() {
+		lists := pin.Lists{IsRoot: c.IsRoot, Present: true}
+		for source, version := range res.plan.Versions[c].LockVersions() {
 			lists.Providers = append(lists.Providers, pin.Short(source, tool)+":"+version)
 		}
-		for _, call := range t.Config.Calls {
+		for _, call := range c.Config.Calls {
 			if call.Found != nil {
 				lists.Modules = append(lists.Modules, pin.Short(call.Found.Package, tool))
 			}
 		}
 		slices.Sort(lists.Providers)
 		lists.Modules = slices.Compact(slices.Sorted(slices.Values(lists.Modules)))
-		res.written.lists[t.Label] = lists
+		res.written.lists[c.Label] = lists
 	}
 }

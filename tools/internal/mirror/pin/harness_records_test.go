@@ -72,7 +72,7 @@ func (t tree) gone(book tfversions.Book) map[string]bool {
 	return gone
 }
 
-// writeBook gives each record of a result its role and a unique id, as syncer.place does. The records pass through their text.
+// writeBook gives each record of a result its role and a unique id, as locktarget.place does. The records pass through their text.
 func (r *repository) writeBook(res *result) tfversions.Book {
 	book, isTaken := tfversions.Book{}, map[string]bool{}
 	hadID := func(name string) bool {
@@ -103,13 +103,13 @@ func (r *repository) writeBook(res *result) tfversions.Book {
 }
 
 func roleOf(plan *pin.Plan, name string, stored tfversions.Role) tfversions.Role {
-	targets := slices.DeleteFunc(slices.Clone(plan.Targets), func(t *pin.Target) bool { return t.IsRoot || t.LockDir() != name })
+	consumers := slices.DeleteFunc(slices.Clone(plan.Consumers), func(c *pin.Consumer) bool { return c.IsRoot || c.LockDir() != name })
 	switch {
-	case !slices.ContainsFunc(targets, (*pin.Target).IsValid):
+	case !slices.ContainsFunc(consumers, (*pin.Consumer).IsValid):
 		return stored
-	case slices.ContainsFunc(targets, func(t *pin.Target) bool { return t.IsUnit() && t.Unit.Stack != "" }):
+	case slices.ContainsFunc(consumers, func(c *pin.Consumer) bool { return c.IsUnit() && c.Unit.Stack != "" }):
 		return tfversions.GeneratedUnit
-	case !slices.ContainsFunc(targets, func(t *pin.Target) bool { return !t.FollowsCallers() }):
+	case !slices.ContainsFunc(consumers, func(c *pin.Consumer) bool { return !c.FollowsCallers() }):
 		return tfversions.SharedModule
 	case stored == tfversions.Directory:
 		return stored
@@ -117,8 +117,8 @@ func roleOf(plan *pin.Plan, name string, stored tfversions.Role) tfversions.Role
 	return tfversions.InOwnFile
 }
 
-// mergeBooks follows a rename by the id, as Git does by the content. A conflict leaves a block with a rival, as package syncer reads it.
-// The user deletes a file whose directory is gone.
+// mergeBooks follows a rename by the id, as Git does by the content. A conflict leaves a block with a rival, as package locktarget reads
+// it. The user deletes a file whose directory is gone.
 func (r *repository) mergeBooks(m *sides) {
 	r.book = tfversions.Book(tfversions.Merge(tfversions.File(m.base.book), tfversions.File(m.ours.book), tfversions.File(m.theirs.book)))
 	maps.DeleteFunc(r.book, func(name string, _ *tfversions.Record) bool { return r.hasOwnFile(name) && r.lacks(name) })

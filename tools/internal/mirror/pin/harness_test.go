@@ -17,8 +17,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// The harness does for package pin what the packages syncer and history do, through the same exported names. It keeps commits and the lock
-// in memory, and starts neither Git nor a server. A row of a table calls the methods in these files:
+// The harness does for package pin what the packages locktarget and history do, through the same exported names. It keeps commits and the
+// lock in memory, and starts neither Git nor a server. A row of a table calls the methods in these files:
 //
 //	harness_test.go            edit directories
 //	harness_upstream_test.go   publish releases, and push commits of remote modules

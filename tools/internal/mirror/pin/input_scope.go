@@ -7,9 +7,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// FlagsForCalls returns the --root flags that limit an upgrade of a module to the targets with some of its calls. It returns none if the
+// FlagsForCalls returns the --root flags that limit an upgrade of a module to the consumers with some of its calls. It returns none if the
 // upgrade would reach nothing else anyway, or if only a hand-written entry can be meant, since --root moves no such entry.
-func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.RemoteCall) bool) (flags []string) {
+func (in Input) FlagsForCalls(source string, isMeant func(*Consumer, config.RemoteCall) bool) (flags []string) {
 	if in.HandWritten {
 		return nil
 	}
@@ -17,10 +17,10 @@ func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.Remote
 	isHandWritten := func(m fact.Module) bool { return !m.Gathered && isOfSource(m.Source) }
 	sparesSome := len(in.Absent) > 0 || slices.ContainsFunc(in.Manifest.Modules, isHandWritten)
 	libraries := findLibraries(in)
-	for _, t := range except(filter(filter(in.Targets, (*Target).hasConfig), (*Target).IsReported), libraries.isCalled) {
-		calls := filter(t.Config.Calls, func(call config.RemoteCall) bool { return isOfSource(call.Source) })
-		if slices.ContainsFunc(calls, func(call config.RemoteCall) bool { return isMeant(t, call) }) {
-			flags = append(flags, t.RootFlag())
+	for _, c := range except(filter(filter(in.Consumers, (*Consumer).hasConfig), (*Consumer).IsReported), libraries.isCalled) {
+		calls := filter(c.Config.Calls, func(call config.RemoteCall) bool { return isOfSource(call.Source) })
+		if slices.ContainsFunc(calls, func(call config.RemoteCall) bool { return isMeant(c, call) }) {
+			flags = append(flags, c.RootFlag())
 		} else if len(calls) > 0 {
 			sparesSome = true
 		}
@@ -31,7 +31,7 @@ func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.Remote
 	case len(flags) == 0 && len(in.Absent) > 0: // the sparse checkout leaves out those that are meant
 		return []string{"--root=//DIRECTORY"}
 	}
-	flags = append(flags, in.stackFlags(source, func(t *Target) bool { return slices.Contains(flags, t.RootFlag()) })...)
+	flags = append(flags, in.stackFlags(source, func(c *Consumer) bool { return slices.Contains(flags, c.RootFlag()) })...)
 	slices.Sort(flags)
 	return slices.Compact(flags)
 }

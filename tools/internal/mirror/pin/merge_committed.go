@@ -29,14 +29,14 @@ func (m *Merge) hasChangedVersion(now []string, versionIn func(*State) []string)
 	return len(committed) > 0 && !slices.Equal(now, committed)
 }
 
-// hasChangedConfig reports whether the configuration of a target, or of a local module that it calls, was edited after the merge commit.
+// hasChangedConfig reports whether the configuration of a consumer, or of a local module that it calls, was edited after the merge commit.
 // Such an edit has the same result as after any other commit: a looser constraint changes no version, and a stricter constraint does not
 // bring back the version of a side.
-func (m *Merge) hasChangedConfig(t *Target, now []string) bool {
+func (m *Merge) hasChangedConfig(c *Consumer, now []string) bool {
 	if len(now) != 1 {
 		return false
 	}
-	return m.Edited[t.Dir] || slices.ContainsFunc(t.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
+	return m.Edited[c.Dir] || slices.ContainsFunc(c.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
 }
 
 // isAfterMerge reports whether an entry was added, or has changed its version, since the merge was committed.

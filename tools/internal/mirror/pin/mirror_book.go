@@ -11,21 +11,22 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
-// byLockDir returns the targets that have a configuration, by the directory of their record. A module comes before its roots and its unit.
-func byLockDir(targets []*Target) map[string][]*Target {
-	byDir := map[string][]*Target{}
-	for _, t := range filter(targets, (*Target).hasConfig) {
-		byDir[t.LockDir()] = append(byDir[t.LockDir()], t)
+// byLockDir returns the consumers that have a configuration, by the directory of their record. A module comes before its roots and its
+// unit.
+func byLockDir(consumers []*Consumer) map[string][]*Consumer {
+	byDir := map[string][]*Consumer{}
+	for _, c := range filter(consumers, (*Consumer).hasConfig) {
+		byDir[c.LockDir()] = append(byDir[c.LockDir()], c)
 	}
 	return byDir
 }
 
 // nextBook returns the records that hold the chosen versions.
 func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
-	isUnread := func(t *Target) bool {
-		return !t.IsValid() || t.Config.HasUnresolved() && p.Now.Book[t.LockDir()] == nil
+	isUnread := func(c *Consumer) bool {
+		return !c.IsValid() || c.Config.HasUnresolved() && p.Now.Book[c.LockDir()] == nil
 	}
-	mayBeMoved := slices.ContainsFunc(filter(p.Targets, (*Target).IsRecorded), isUnread)
+	mayBeMoved := slices.ContainsFunc(filter(p.Consumers, (*Consumer).IsRecorded), isUnread)
 	writers := map[string]*recordWriter{}
 	writerOf := func(dir string) *recordWriter {
 		if writers[dir] == nil {
@@ -34,8 +35,8 @@ func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
 		}
 		return writers[dir]
 	}
-	for _, t := range filter(p.Targets, (*Target).IsRecorded) {
-		writerOf(t.LockDir()).targets = append(writerOf(t.LockDir()).targets, t)
+	for _, c := range filter(p.Consumers, (*Consumer).IsRecorded) {
+		writerOf(c.LockDir()).consumers = append(writerOf(c.LockDir()).consumers, c)
 	}
 	for _, k := range kept {
 		b := tfversions.Block{Kind: Provider, Source: k.Source, Version: k.Version, State: tfversions.Kept}
@@ -56,11 +57,11 @@ func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
 // recordWriter makes the next record of one directory.
 type recordWriter struct {
 	*Plan
-	options MirrorOptions
-	dir     string
-	old     *tfversions.Record
-	targets []*Target
-	kept    tfversions.Blocks
+	options   MirrorOptions
+	dir       string
+	old       *tfversions.Record
+	consumers []*Consumer
+	kept      tfversions.Blocks
 
 	// mayBeMoved says that some directory cannot be read. It may be where a module block or a whole directory has gone, so their blocks stay
 	// current until the run that can tell.
@@ -68,16 +69,16 @@ type recordWriter struct {
 }
 
 func (w *recordWriter) record() *tfversions.Record {
-	if len(w.targets) == 0 && (w.Absent[w.dir] || w.Gone[w.dir] && w.mayBeMoved && !w.IsDeleted(w.dir)) {
+	if len(w.consumers) == 0 && (w.Absent[w.dir] || w.Gone[w.dir] && w.mayBeMoved && !w.IsDeleted(w.dir)) {
 		return w.old
 	}
 	r := &tfversions.Record{ID: w.old.ID, Role: w.old.Role, Targets: map[string]tfversions.Blocks{}}
 	r.IsUnlocked = w.options.Unlocked[w.dir] || w.old.IsUnlocked && (w.isIncomplete() || w.hasIncompleteUnit())
-	for _, t := range w.targets {
-		for _, b := range w.chosen(t) {
+	for _, c := range w.consumers {
+		for _, b := range w.chosen(c) {
 			switch {
-			case t.IsRoot && hasVersions(b.Source):
-				r.Targets[t.section()] = append(r.Targets[t.section()], b)
+			case c.IsRoot && hasVersions(b.Source):
+				r.Targets[c.section()] = append(r.Targets[c.section()], b)
 			case b.Kind == Provider:
 				addProvider(r, b)
 			default:
@@ -93,7 +94,7 @@ func (w *recordWriter) record() *tfversions.Record {
 		r.Unit = w.withLeftovers(r.Unit, w.old.Unit)
 	}
 	r.Unit = r.Unit.Normal()
-	w.completeTargets(r)
+	w.completeConsumers(r)
 	return r
 }
 
@@ -107,10 +108,10 @@ func addProvider(r *tfversions.Record, b tfversions.Block) {
 	}
 }
 
-// completeTargets leaves each root only the sources in which it differs from its directory.
-func (w *recordWriter) completeTargets(r *tfversions.Record) {
+// completeConsumers leaves each root only the sources in which it differs from its directory.
+func (w *recordWriter) completeConsumers(r *tfversions.Record) {
 	for name, old := range w.old.Targets {
-		isPresent := slices.ContainsFunc(w.targets, func(t *Target) bool { return t.section() == name })
+		isPresent := slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.section() == name })
 		if isPresent || w.isIncomplete() {
 			r.Targets[name] = w.withLeftovers(r.Targets[name], old)
 		} else if w.mayRegainRules() {
@@ -126,34 +127,35 @@ func (w *recordWriter) completeTargets(r *tfversions.Record) {
 	}
 }
 
-// mayRegainRules reports whether sync may generate a missing rule of the directory again. Otherwise a root that is no target is in a macro
-// or outside sync, and has the versions of its directory.
+// mayRegainRules reports whether sync may generate a missing rule of the directory again. Otherwise a root that is no consumer is in a
+// macro or outside sync, and has the versions of its directory.
 func (w *recordWriter) mayRegainRules() bool {
-	return w.options.KeepListed && slices.ContainsFunc(w.targets, func(t *Target) bool { return !t.IsRoot && t.Listed && !t.HasHiddenRoots })
+	return w.options.KeepListed &&
+		slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return !c.IsRoot && c.Listed && !c.HasHiddenRoots })
 }
 
 func (w *recordWriter) isIncomplete() bool {
-	return slices.ContainsFunc(w.targets, w.Versions.IsIncomplete)
+	return slices.ContainsFunc(w.consumers, w.Versions.IsIncomplete)
 }
 
 // hasIncompleteUnit reports whether a stack file in the directory generates a unit that this run could not lock in full.
 func (w *recordWriter) hasIncompleteUnit() bool {
-	return slices.ContainsFunc(w.Targets, func(t *Target) bool {
-		return t.hasConfig() && t.Unit != nil && t.Unit.Stack != "" && path.Dir(t.Unit.Stack) == w.dir && w.Versions.IsIncomplete(t)
+	return slices.ContainsFunc(w.Consumers, func(c *Consumer) bool {
+		return c.hasConfig() && c.Unit != nil && c.Unit.Stack != "" && path.Dir(c.Unit.Stack) == w.dir && w.Versions.IsIncomplete(c)
 	})
 }
 
-// chosen returns a block for each use of a target, and for each of its calls outside registries.
-func (w *recordWriter) chosen(t *Target) (blocks tfversions.Blocks) {
-	if !t.IsValid() || t.follows() {
+// chosen returns a block for each use of a consumer, and for each of its calls outside registries.
+func (w *recordWriter) chosen(c *Consumer) (blocks tfversions.Blocks) {
+	if !c.IsValid() || c.follows() {
 		return nil
 	}
-	for _, use := range w.Versions[t] {
+	for _, use := range w.Versions[c] {
 		if use.Version != "" {
 			blocks = append(blocks, tfversions.Block{Kind: use.Kind, Source: use.Source, Version: use.Version, Calls: only(use.Call.Site)})
 		}
 	}
-	for _, call := range t.resolvedCalls() {
+	for _, call := range c.resolvedCalls() {
 		if name := call.Found.Package; call.Found.Version == "" {
 			source := module.WithoutCommit(name)
 			blocks = append(blocks, tfversions.Block{Kind: Module, Source: source, Version: w.commits[name], Calls: only(call.Site)})
@@ -191,19 +193,19 @@ func isBlockSite(site string) bool { return strings.HasPrefix(path.Base(site), "
 // mayReturn reports whether a block that nothing requires stays as a removed one. That lasts until the directory's next upgrade. A provider
 // stays only with a unit that its stack file no longer generates, because a directory keeps its providers for the state.
 func (w *recordWriter) mayReturn(b tfversions.Block) bool {
-	isUpgraded := func(t *Target) bool {
-		return w.Upgrade.names(b.Source) && w.Upgrade.Selects(t) || len(w.Versions[t].upgraded()) > 0
+	isUpgraded := func(c *Consumer) bool {
+		return w.Upgrade.names(b.Source) && w.Upgrade.Selects(c) || len(w.Versions[c].upgraded()) > 0
 	}
 	switch {
 	case b.Version == "", b.State == tfversions.Kept, w.options.Prune:
 		return false
-	case len(w.targets) > 0:
-		return b.Kind == Module && !slices.ContainsFunc(w.targets, (*Target).FollowsCallers) && !slices.ContainsFunc(w.targets, isUpgraded)
+	case len(w.consumers) > 0:
+		return b.Kind == Module && !slices.ContainsFunc(w.consumers, (*Consumer).FollowsCallers) && !slices.ContainsFunc(w.consumers, isUpgraded)
 	case w.Gone[w.dir]:
-		return w.old.Role == tfversions.GeneratedUnit && !w.IsDeleted(w.dir) && !isUpgraded(&Target{Dir: w.dir})
+		return w.old.Role == tfversions.GeneratedUnit && !w.IsDeleted(w.dir) && !isUpgraded(&Consumer{Dir: w.dir})
 	}
-	// A unit that requires nothing has no target, and no longer counts as one if others include it.
-	return b.Kind == Module && (w.Units[w.dir] || !b.IsCurrent()) && !isUpgraded(&Target{Dir: w.dir})
+	// A unit that requires nothing has no consumer, and no longer counts as one if others include it.
+	return b.Kind == Module && (w.Units[w.dir] || !b.IsCurrent()) && !isUpgraded(&Consumer{Dir: w.dir})
 }
 
 // OutdatedRecords returns the directories for which the check fails: a requirement does not find its version, or a block is neither
@@ -229,17 +231,17 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 			dirs = append(dirs, dir)
 		}
 	}
-	for _, t := range filter(except(p.Targets, (*Target).follows), (*Target).IsRecorded) {
-		if slices.ContainsFunc(p.Versions[t], func(use Use) bool { return !p.Now.finds(t, use) }) {
-			dirs = append(dirs, t.LockDir())
+	for _, c := range filter(except(p.Consumers, (*Consumer).follows), (*Consumer).IsRecorded) {
+		if slices.ContainsFunc(p.Versions[c], func(use Use) bool { return !p.Now.finds(c, use) }) {
+			dirs = append(dirs, c.LockDir())
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(dirs)))
 }
 
 // finds reports whether a run finds the chosen version of a use in the record.
-func (s *State) finds(t *Target, use Use) bool {
-	found := s.blocksOf(t, use).Find(use.Source, use.Call.Site, use.joint.Allows)
+func (s *State) finds(c *Consumer, use Use) bool {
+	found := s.blocksOf(c, use).Find(use.Source, use.Call.Site, use.joint.Allows)
 	return use.Version == "" || len(found) == 1 && found[0].IsCurrent() && found[0].Version == use.Version
 }
 
@@ -258,20 +260,20 @@ func differ(stored, next tfversions.Blocks) bool {
 // FitsFormerLock reports whether a mirror_json in the former format still serves every directory, so that it passes the check as it is.
 func (p *Plan) FitsFormerLock() bool {
 	mirrored := versionsOf(p.survey.entries)
-	for _, t := range filter(p.Targets, (*Target).IsValid) {
-		isExempt := t.hasCallers || !t.Directory().Gathered || t.Listed // that format need not name such a directory
-		for _, use := range filter(p.Versions[t], func(use Use) bool { return use.Version != "" }) {
-			isKnown := use.Version == use.Old && (use.origin != LockFile || p.Now.has(t, use.Source)) || use.Old == "" && isExempt
+	for _, c := range filter(p.Consumers, (*Consumer).IsValid) {
+		isExempt := c.hasCallers || !c.Directory().Gathered || c.Listed // that format need not name such a directory
+		for _, use := range filter(p.Versions[c], func(use Use) bool { return use.Version != "" }) {
+			isKnown := use.Version == use.Old && (use.origin != LockFile || p.Now.has(c, use.Source)) || use.Old == "" && isExempt
 			if !isKnown && !use.isOverridden || !mirrored.has(use.Source, use.Version) {
 				return false
 			}
 		}
-		for _, call := range t.Config.Calls {
+		for _, call := range c.Config.Calls {
 			source := sourceOf(sourceQuestion{call.Source, p.Now.Tool}).Package
-			if call.Found == nil || hasVersions(source) || !t.IsRecorded() {
+			if call.Found == nil || hasVersions(source) || !c.IsRecorded() {
 				continue
 			}
-			if !p.Now.has(t, source) && !t.hasCallers || isChange(p.Now.commitOf(t, source), p.commits[call.Found.Package]) {
+			if !p.Now.has(c, source) && !c.hasCallers || isChange(p.Now.commitOf(c, source), p.commits[call.Found.Package]) {
 				return false
 			}
 		}

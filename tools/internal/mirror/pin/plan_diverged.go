@@ -18,9 +18,10 @@ func (p *Plan) DivergedSources() (warnings []string) {
 		return nil
 	}
 	called := map[string]bool{}
-	for _, t := range except(filter(p.Targets, (*Target).hasConfig), p.survey.libraries.isCalled) {
-		for _, call := range t.resolvedCalls() {
-			if source := call.Found.Package; !hasVersions(source) && (p.HandWritten || !sourceOf(sourceQuestion{source, p.Now.Tool}).LooksLikeBranch()) {
+	for _, c := range except(filter(p.Consumers, (*Consumer).hasConfig), p.survey.libraries.isCalled) {
+		for _, call := range c.resolvedCalls() {
+			if source := call.Found.Package; !hasVersions(source) &&
+				(p.HandWritten || !sourceOf(sourceQuestion{source, p.Now.Tool}).LooksLikeBranch()) {
 				called[source] = true
 			}
 		}

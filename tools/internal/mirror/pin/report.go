@@ -21,11 +21,11 @@ type Report struct {
 	locked   versionSets
 }
 
-// HasStaleLists reports whether the lists of any target have another version than it uses.
+// HasStaleLists reports whether the lists of any consumer have another version than it uses.
 func (rp Report) HasStaleLists() bool {
-	return slices.ContainsFunc(rp.Targets, func(t *Target) bool {
-		return t.Listed && slices.ContainsFunc(rp.Versions[t], func(use Use) bool {
-			listed := rp.Now.listed(t, use)
+	return slices.ContainsFunc(rp.Consumers, func(c *Consumer) bool {
+		return c.Listed && slices.ContainsFunc(rp.Versions[c], func(use Use) bool {
+			listed := rp.Now.listed(c, use)
 			if use.IsRecalled { // once its block is current again, sync cannot tell that it has been away
 				return true
 			}
@@ -34,10 +34,10 @@ func (rp Report) HasStaleLists() bool {
 	})
 }
 
-// Missing returns the provider entries that the targets need and the mirror lacks.
+// Missing returns the provider entries that the consumers need and the mirror lacks.
 func (rp Report) Missing(retained []string) (missing []string) {
-	for _, t := range filter(rp.Targets, func(t *Target) bool { return t.IsGenerated }) {
-		for _, use := range rp.Versions[t] {
+	for _, c := range filter(rp.Consumers, func(c *Consumer) bool { return c.IsGenerated }) {
+		for _, use := range rp.Versions[c] {
 			if use.Kind == Provider && !rp.canMirror(use.Source, use.Version) {
 				missing = append(missing, strings.TrimSuffix(Short(use.Source, rp.Now.Tool)+":"+cmp.Or(use.Version, use.Constraint), ":"))
 			}
@@ -64,16 +64,16 @@ func (rp Report) EditedRequirements(dirs []string) (lines []string) {
 	add := func(file, source, constraint string) {
 		lines = append(lines, strings.TrimSpace(file+": requires "+module.Shown(Short(source, rp.Now.Tool))+" "+constraint))
 	}
-	byDir := byLockDir(rp.Targets)
+	byDir := byLockDir(rp.Consumers)
 	for _, dir := range dirs {
-		for _, t := range filter(byDir[dir], (*Target).IsValid) {
-			for _, use := range filter(rp.Versions[t], func(use Use) bool { return use.Newest(rp.Now.recorded(t, use)) == "" }) {
-				for _, line := range rp.Now.Lines(t, use) {
+		for _, c := range filter(byDir[dir], (*Consumer).IsValid) {
+			for _, use := range filter(rp.Versions[c], func(use Use) bool { return use.Newest(rp.Now.recorded(c, use)) == "" }) {
+				for _, line := range rp.Now.Lines(c, use) {
 					add(line.File, use.Source, line.Constraint)
 				}
 			}
-			for _, call := range t.Config.Calls {
-				if source := packageOfCall(call.Source, rp.Now.Tool); !hasVersions(source) && !rp.Now.has(t, source) {
+			for _, call := range c.Config.Calls {
+				if source := packageOfCall(call.Source, rp.Now.Tool); !hasVersions(source) && !rp.Now.has(c, source) {
 					add(path.Join(rp.Now.MirrorDir, call.File), source, "")
 				}
 			}
@@ -116,24 +116,24 @@ func (f FirstPin) Line(tool provider.Tool) string {
 }
 
 // NewRoots returns the roots that have no rule, and continue none.
-func (rp Report) NewRoots() []*Target {
-	return filter(rp.Targets, func(t *Target) bool { return t.IsRoot && !rp.Now.knowsRule(t) })
+func (rp Report) NewRoots() []*Consumer {
+	return filter(rp.Consumers, func(c *Consumer) bool { return c.IsRoot && !rp.Now.knowsRule(c) })
 }
 
 // FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
 // differ from what a new root had in the last commit. committed has those lists, by label.
 func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 	all := []FirstPin{}
-	for _, t := range filter(rp.Targets, (*Target).hasState) {
+	for _, c := range filter(rp.Consumers, (*Consumer).hasState) {
 		var former Lists
-		if !rp.Now.knowsRule(t) {
-			former = committed[t.Label]
+		if !rp.Now.knowsRule(c) {
+			former = committed[c.Label]
 		}
 		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
 			return use.isFirst() || use.IsRecalled || former.HasVersions() && use.Old == use.Version
 		}
-		for _, use := range filter(rp.Versions[t], isUnannounced) {
-			if first := rp.firstPin(t, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {
+		for _, use := range filter(rp.Versions[c], isUnannounced) {
+			if first := rp.firstPin(c, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {
 				all = append(all, first)
 			}
 		}
@@ -143,9 +143,9 @@ func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 }
 
 // firstPin describes a use that had no version.
-func (rp Report) firstPin(t *Target, use Use, former Lists) FirstPin {
+func (rp Report) firstPin(c *Consumer, use Use, former Lists) FirstPin {
 	first := FirstPin{
-		Root: t.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
+		Root: c.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
 		isRecalled: use.IsRecalled,
 	}
 	if isBorrowed := use.origin == Inherited || use.origin == Workspace; isBorrowed {

@@ -15,16 +15,16 @@ import (
 // new or has been downgraded. What the call said before does: the baseline's commit has the former module block, and its facts have the
 // calls inside the former version of a remote module. This file only serves reports, and selects nothing.
 
-// callHistory finds what the calls of a target had in a baseline.
+// callHistory finds what the calls of a consumer had in a baseline.
 type callHistory struct {
 	from, to *State
-	target   *Target
+	consumer *Consumer
 }
 
 // leftBlock returns the block that a call had before its source or constraint was edited. It looks for one only if the directory has
 // several versions of the module, before or after.
 func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok bool) {
-	dir := h.target.LockDir()
+	dir := h.consumer.LockDir()
 	if len(h.blocks(h.from, call))+len(h.blocks(h.to, call)) <= 2 || h.from.Book[dir].Parts().Equal(h.to.Book[dir].Parts()) {
 		return b, false
 	}
@@ -39,7 +39,7 @@ func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
 	if use.Kind != Module {
 		return nil
 	}
-	listed := h.from.listed(h.target, use) // a target's list takes precedence over its blocks
+	listed := h.from.listed(h.consumer, use) // a consumer's list takes precedence over its blocks
 	for _, other := range filter(uses.of(use.Source), func(other Use) bool { return siteOf(other.Call) == siteOf(use.Call) }) {
 		if b, ok := h.leftBlock(other.Call); ok && (len(listed) == 0 || slices.Contains(listed, b.Version)) {
 			versions = append(versions, b.Version)
@@ -51,9 +51,9 @@ func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
 // blocks returns the current blocks of a call's module, for all its versions or refs.
 func (h callHistory) blocks(s *State, call config.RemoteCall) tfversions.Blocks {
 	source := h.sourceOf(call.Source).Package
-	all := s.Book[h.target.LockDir()].All()
+	all := s.Book[h.consumer.LockDir()].All()
 	if hasVersions(source) {
-		all = s.Book[h.target.LockDir()].OfTarget(h.target.section(), source)
+		all = s.Book[h.consumer.LockDir()].OfTarget(h.consumer.section(), source)
 	}
 	return all.Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Repository() == withoutQuery(source) })
 }

@@ -4,7 +4,7 @@ import "slices"
 
 // A tracked .terraform.lock.hcl comes before a directory's pins. An untracked file comes after them, because other checkouts do not have
 // it. This file answers the two questions about such a file that depend on the records: whether the directory has pins to which the file
-// yields, and whether other targets may take the file's versions.
+// yields, and whether other consumers may take the file's versions.
 //
 // So a directory with pins has the same versions in every checkout, whatever untracked file it has there.
 //
@@ -12,8 +12,8 @@ import "slices"
 // .terraform.lock.hcl with 1.2.0 in dev. dev keeps 1.0.0, and prod is not offered 1.2.0 either.
 
 // hasPins reports whether a directory or one of its roots has its provider versions recorded outside the lock file, or is going to.
-func (s *State) hasPins(dir *Target) bool {
-	isListed := func(t *Target) bool { return t.Listed }
+func (s *State) hasPins(dir *Consumer) bool {
+	isListed := func(c *Consumer) bool { return c.Listed }
 	switch {
 	case dir.isPlainUnit(): // its record only repeats its lock file
 		return false
@@ -25,16 +25,16 @@ func (s *State) hasPins(dir *Target) bool {
 	return s.Book[dir.LockDir()] != nil
 }
 
-// sharesLockedVersions reports whether the versions in a directory's lock file count as locked in the workspace, so that other targets may
-// take them. That needs a directory whose rule lists its versions, and a file that is tracked or is about to be adopted.
-func (s *State) sharesLockedVersions(t *Target) bool {
+// sharesLockedVersions reports whether the versions in a directory's lock file count as locked in the workspace, so that other consumers
+// may take them. That needs a directory whose rule lists its versions, and a file that is tracked or is about to be adopted.
+func (s *State) sharesLockedVersions(c *Consumer) bool {
 	switch {
-	case t.IsRoot: // the lock file belongs to the root's directory
+	case c.IsRoot: // the lock file belongs to the root's directory
 		return false
-	case !t.Listed, t.Lock.IsIgnored:
+	case !c.Listed, c.Lock.IsIgnored:
 		return false
-	case t.Lock.IsUntracked: // a directory that has no list yet is new, and its first list adopts the versions of the file
-		return s.Lists[t.Label].IsAbsent()
+	case c.Lock.IsUntracked: // a directory that has no list yet is new, and its first list adopts the versions of the file
+		return s.Lists[c.Label].IsAbsent()
 	}
 	return true
 }

@@ -7,7 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
-// A report compares the version of each present target and hand-written entry with the version that it had in a base revision. In this
+// A report compares the version of each present consumer and hand-written entry with the version that it had in a base revision. In this
 // file, s is the State of that revision, and now is the State of the working tree.
 //
 // A root or an entry that the revision does not have under its present name may continue one that is gone. It is compared with that one, so
@@ -20,40 +20,40 @@ import (
 //
 // The version in the revision's .terraform.lock.hcl comes first, if the present constraint allows it. Otherwise the other records count,
 // and the lock file's version is the last resort.
-func (s *State) versionOf(t *Target, use Use, now *State) string {
-	had := s.pinned(t, use)
-	if len(had) == 0 && t.Module != nil {
+func (s *State) versionOf(c *Consumer, use Use, now *State) string {
+	had := s.pinned(c, use)
+	if len(had) == 0 && c.Module != nil {
 		had = s.ofGoneRoots(use, now)
 	}
-	if len(had) == 0 && s.ranAsDirectory(t, now) {
-		had = s.pinned(t.Module, use)
+	if len(had) == 0 && s.ranAsDirectory(c, now) {
+		had = s.pinned(c.Module, use)
 	}
-	inLockFile := s.lockFile(t, use)
-	return cmp.Or(use.Newest(inLockFile), s.replacedVersion(t, use, had), highest(inLockFile))
+	inLockFile := s.lockFile(c, use)
+	return cmp.Or(use.Newest(inLockFile), s.replacedVersion(c, use, had), highest(inLockFile))
 }
 
 // replacedVersion is formerVersion, except for a call whose edited constraint excludes the block that names it. That call leaves its
 // version, even if it takes one that the directory has for another call.
-func (s *State) replacedVersion(t *Target, use Use, had []string) string {
-	named := s.blocksOf(t, use).Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Names(use.Call.Site) }).Versions()
+func (s *State) replacedVersion(c *Consumer, use Use, had []string) string {
+	named := s.blocksOf(c, use).Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Names(use.Call.Site) }).Versions()
 	if len(had) > 0 && len(named) > 0 && use.Newest(named) == "" {
 		return highest(named)
 	}
-	return s.formerVersion(t, use, had)
+	return s.formerVersion(c, use, had)
 }
 
 // ranAsDirectory reports whether a root stands for a directory that was deployed without a root in a revision. Such a root is not new: it
 // had the versions of the directory.
-func (s *State) ranAsDirectory(t *Target, now *State) bool {
+func (s *State) ranAsDirectory(c *Consumer, now *State) bool {
 	switch {
-	case t.Module == nil: // t is not the root of a directory that sync manages
+	case c.Module == nil: // t is not the root of a directory that sync manages
 		return false
-	case s.lacks(t.Dir): // the directory itself is new
+	case s.lacks(c.Dir): // the directory itself is new
 		return false
-	case !s.knowsRule(t.Module): // the revision is from before the directory's first sync
+	case !s.knowsRule(c.Module): // the revision is from before the directory's first sync
 		return true
 	}
-	hasWrittenRoot := slices.ContainsFunc(t.Module.Roots, now.knowsRule)
+	hasWrittenRoot := slices.ContainsFunc(c.Module.Roots, now.knowsRule)
 	return !hasWrittenRoot // t is only the root that sync would write
 }
 

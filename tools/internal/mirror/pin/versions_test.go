@@ -28,8 +28,8 @@ func TestMovesLock(t *testing.T) {
 		"ignored, and so not ours": {Lock{IsUntracked: true, IsIgnored: true, yields: true}, upgraded, upgraded, false},
 		"linked":                   {Lock{IsUntracked: true, IsLinked: true, yields: true}, upgraded, upgraded, false},
 	} {
-		root := &Target{}
-		dir := &Target{Config: &config.Directory{Locked: map[string]string{anyOne.Source: older}}, Lock: c.lock, Roots: []*Target{root}}
+		root := &Consumer{}
+		dir := &Consumer{Config: &config.Directory{Locked: map[string]string{anyOne.Source: older}}, Lock: c.lock, Roots: []*Consumer{root}}
 		if got := (Versions{dir: c.dir, root: c.other}).movesLock(dir); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

@@ -18,8 +18,8 @@ import (
 )
 
 // The locks belong to a child process, the keeper, which lives as long as its parent. That parent usually becomes the tool, so signals,
-// streams and the exit code need no forwarding. The tool cannot have the locks itself: it would lose a record lock by reading the directory,
-// and would pass a flock on to a daemon that a provisioner leaves behind.
+// streams and the exit code need no forwarding. The tool cannot have the locks itself: it would lose a record lock by reading the
+// directory, and would pass a flock on to a daemon that a provisioner leaves behind.
 
 // keeperName is the name under which this program is a keeper. Its arguments are the number of its parent, and the paths to lock.
 const keeperName = "tfmirror-keeper"

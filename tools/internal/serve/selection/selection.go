@@ -19,8 +19,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// Facts are what is known about one requirement of a directory.
-type Facts struct {
+// Factors are what is known about one requirement of a directory.
+type Factors struct {
 	Required pin.Requirement
 	Mirrored []string // the versions that have a package
 	Locked   []string // the version that the lock has for the directory; several if its roots disagree
@@ -65,7 +65,7 @@ type Choice struct {
 }
 
 // Select returns the version of a requirement. Fetching, linking, refreshing and advice all use this result.
-func Select(f Facts) Choice {
+func Select(f Factors) Choice {
 	fresh := Fresh(f)
 	switch {
 	case f.IsUpgrade && f.Owner == User:
@@ -81,7 +81,7 @@ func Select(f Facts) Choice {
 }
 
 // upgradeUsersFile selects for init -upgrade. If prod commits 1.0.0 while dev tries 1.1.0, the newest version in the mirror is dev's.
-func upgradeUsersFile(f Facts) Choice {
+func upgradeUsersFile(f Factors) Choice {
 	switch {
 	case len(f.Locked) == 1:
 		return Choice{f.Locked[0], Locked}
@@ -92,7 +92,7 @@ func upgradeUsersFile(f Facts) Choice {
 }
 
 // Fresh returns what the directory would get without a lock file or a copy.
-func Fresh(f Facts) Choice {
+func Fresh(f Factors) Choice {
 	newest := f.Required.Newest(f.Mirrored)
 	switch {
 	case f.OfSource != "":
@@ -106,15 +106,15 @@ func Fresh(f Facts) Choice {
 }
 
 // Allowed returns the mirrored versions that meet the constraint.
-func (f Facts) Allowed() []string {
+func (f Factors) Allowed() []string {
 	return slices.DeleteFunc(slices.Clone(f.Mirrored), func(version string) bool { return !f.Required.Allows(version) })
 }
 
 // IsGuess reports whether a choice was one of several, among which the lock could not decide.
-func (f Facts) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
+func (f Factors) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
 
 // Departure returns the version that a new checkout would get, if a choice may be another one only because of the directory's past.
-func (f Facts) Departure(c Choice) (version string, departs bool) {
+func (f Factors) Departure(c Choice) (version string, departs bool) {
 	fresh := Fresh(f)
 	isOverruled := f.Owner == Unknown && fresh.Reason == Locked
 	if c.Reason == Retained || isOverruled {

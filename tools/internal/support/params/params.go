@@ -155,7 +155,8 @@ func (t *Target) Workspace(name string) (string, error) {
 
 // CallerDir returns the directory in which the user has typed `bazel run`. It is empty if the target is to stay where it is.
 //
-// Bazel starts a target at the top of its runfiles. If a tool starts anywhere else, a script has chosen that directory, and with it a state.
+// Bazel starts a target at the top of its runfiles. If a tool starts anywhere else, a script has chosen that directory, and with it a
+// state.
 func (t *Target) CallerDir() string {
 	dir, _ := os.Getwd()
 	isAtTop := strings.HasSuffix(strings.TrimSuffix(filepath.ToSlash(dir), "/_main"), ".runfiles")

@@ -9,7 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )
 
 // queryRoots asks the Bazel that has built the target for all roots. There are none for a target that was copied elsewhere.
@@ -28,7 +28,7 @@ func (s *session) queryRoots(ctx context.Context, checkout string) ([]deployment
 	if err != nil {
 		return nil, err
 	}
-	g, err := selection.All(ctx, client)
+	g, err := scope.All(ctx, client)
 	if err != nil {
 		return nil, err
 	}

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )
 
 var errOtherConfiguration = errors.New("the roots would not be built with the flags of this `bazel run`")
 
 // checkConfiguration stops a run whose roots would be built otherwise than the user has asked for, if that can change one of them.
-func (c Command) checkConfiguration(ctx context.Context, s *selection.Selection) error {
+func (c Command) checkConfiguration(ctx context.Context, s *scope.Selection) error {
 	planned, read := s.Labels, []string(nil)
 	if c.Verb == "output" {
 		planned, read = nil, s.Labels

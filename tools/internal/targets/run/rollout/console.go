@@ -18,7 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/terminal"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -125,7 +125,7 @@ func (c Command) report(r *schedule.Rollout) (err error) {
 	return err
 }
 
-func (c Command) list(s *selection.Selection, states codeStates) error {
+func (c Command) list(s *scope.Selection, states codeStates) error {
 	c.idle()
 	for _, label := range s.Deleted {
 		c.Say("warning: %s was deleted; %s", label, summary.DeletedNote)
@@ -138,7 +138,7 @@ func (c Command) list(s *selection.Selection, states codeStates) error {
 	}
 	if c.JSON {
 		return fact.Write(c.Stdout, struct {
-			*selection.Selection
+			*scope.Selection
 			Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
 		}{s, states.orphans})
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )
 
 // ErrInUse says that destroying the selected roots would break others.
@@ -21,9 +21,9 @@ type surroundings struct {
 }
 
 // survey looks at all roots of the workspace.
-func (c Command) survey(ctx context.Context, selected *selection.Selection) (s surroundings, err error) {
-	criteria := selection.Criteria{Caller: c.Caller, Options: c.Options}
-	all, err := selection.Select(ctx, c.Bazel, criteria)
+func (c Command) survey(ctx context.Context, selected *scope.Selection) (s surroundings, err error) {
+	criteria := scope.Criteria{Caller: c.Caller, Options: c.Options}
+	all, err := scope.Select(ctx, c.Bazel, criteria)
 	if err != nil {
 		return s, err
 	}

@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/terminal"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
@@ -27,7 +27,7 @@ type rootOutputs struct {
 }
 
 // output prints the outputs of the roots whose state it can read, and returns the errors of the others.
-func (c Command) output(ctx context.Context, s *selection.Selection) error {
+func (c Command) output(ctx context.Context, s *scope.Selection) error {
 	launchers, err := c.Bazel.BuildRoots(ctx, nil, s.Labels)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func (c Command) printOutputs(roots []rootOutputs) error {
 }
 
 // graph prints the order of the roots.
-func (c Command) graph(s *selection.Selection) error {
+func (c Command) graph(s *scope.Selection) error {
 	c.idle()
 	draw := summary.Mermaid
 	if c.Format == "dot" {

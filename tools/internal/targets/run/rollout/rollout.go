@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -25,7 +25,7 @@ type Unsaved = schedule.Unsaved
 
 // Command is one run.
 type Command struct {
-	selection.Criteria
+	scope.Criteria
 	Console
 	Verb      string   // list, graph, output, plan, apply or destroy
 	Tags      []string // as for --build_tag_filters
@@ -57,14 +57,14 @@ func (c Command) Run(ctx context.Context) (err error) {
 		if saved, err = schedule.Open(c.From); err != nil {
 			return err
 		}
-		c.Planned = &selection.Planned{Dir: c.From, Labels: saved.Labels(), Deleted: saved.Deleted}
+		c.Planned = &scope.Planned{Dir: c.From, Labels: saved.Labels(), Deleted: saved.Deleted}
 	}
 	c.busy("Finding the roots")
 	defer c.idle()
 	if c.Verb != "list" && c.Verb != "graph" {
 		c.Invocation.Options = c.Bazel.Options(ctx, c.Invocation.ID)
 	}
-	selected, err := selection.Select(ctx, c.Bazel, c.Criteria)
+	selected, err := scope.Select(ctx, c.Bazel, c.Criteria)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (c Command) Run(ctx context.Context) (err error) {
 	return c.execute(ctx, r, states, saved, outside.unresolved)
 }
 
-func (c Command) newRollout(ctx context.Context, s *selection.Selection, states codeStates) *schedule.Rollout {
+func (c Command) newRollout(ctx context.Context, s *scope.Selection, states codeStates) *schedule.Rollout {
 	r := &schedule.Rollout{Deleted: s.Deleted, Upstream: s.Graph.Upstream(s.Labels), Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr}
 	r.Overrides = c.Overrides
 	r.Flags = c.Flags

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )
 
 // Only a command that makes its own plans gives them the variables of its TF_CLI_ARGS_VERB.
@@ -17,7 +17,7 @@ func TestVerbOfSteps(t *testing.T) {
 	} {
 		command := Command{Verb: c.verb, From: c.from, Bazel: &graph.Bazel{}}
 		command.Bazel.Workspace = t.TempDir()
-		if got := command.newRollout(t.Context(), &selection.Selection{Graph: &graph.Graph{}}, codeStates{}).Verb; got != c.want {
+		if got := command.newRollout(t.Context(), &scope.Selection{Graph: &graph.Graph{}}, codeStates{}).Verb; got != c.want {
 			t.Errorf("%s --from=%s: got %q, want %q", c.verb, c.from, got, c.want)
 		}
 	}

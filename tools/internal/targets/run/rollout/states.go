@@ -13,7 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )
 
 // codeStates is what the code says about the states of all roots, selected or not.
@@ -29,7 +29,7 @@ type codeStates struct {
 }
 
 // readStates evaluates all roots of the workspace. It compares them with the base of --changed and with CI's record.
-func (c Command) readStates(ctx context.Context, selected *selection.Selection) (s codeStates, err error) {
+func (c Command) readStates(ctx context.Context, selected *scope.Selection) (s codeStates, err error) {
 	if onlyReads := slices.Contains([]string{"list", "graph", "output"}, c.Verb); onlyReads && selected.Change == nil {
 		return s, nil
 	}
@@ -113,7 +113,7 @@ func countEncrypted(all []*deployment.Evaluated, selected []string) (n int) {
 
 // withoutRenamed drops the rules of environments that may have been renamed. Such a rule stays until the user deletes it, and must not
 // hide the rename.
-func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, selected *selection.Selection) []*deployment.Evaluated {
+func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, selected *scope.Selection) []*deployment.Evaluated {
 	hasNewRoot := map[string]bool{}
 	for _, e := range all {
 		if _, existed := before.Addresses[e.Label]; !existed {
@@ -127,11 +127,11 @@ func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, sel
 }
 
 // wholeGraph falls back on the graph of the patterns: a broken package elsewhere must not stop this run.
-func (c Command) wholeGraph(ctx context.Context, selected *selection.Selection) (g *graph.Graph, isWhole bool) {
+func (c Command) wholeGraph(ctx context.Context, selected *scope.Selection) (g *graph.Graph, isWhole bool) {
 	if len(c.Patterns) == 0 {
 		return selected.Graph, true
 	}
-	whole, err := selection.All(ctx, c.Bazel)
+	whole, err := scope.All(ctx, c.Bazel)
 	if err != nil {
 		return selected.Graph, false
 	}

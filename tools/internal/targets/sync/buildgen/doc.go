@@ -3,7 +3,7 @@
 //
 //  1. Open: buildfiles has walked the workspace, read the directives, and decided which directories are modules. The result is the tree.
 //  2. Read: buildtree reads the modules, and rootset finds the roots and compares them with the inventory.
-//  3. The caller pins and locks the Targets of the roots and the units of tgunits, and has the roots Adopt the versions. The lock target
+//  3. The caller pins and locks the Consumers of the roots and the units of tgunits, and has the roots Adopt the versions. The lock target
 //     then only calls Repin.
 //  4. Generate: rootset settles which default roots go, and the order of the others.
 //  5. moduledata finds the files that each module reads, except those that roots take their values from.

@@ -48,8 +48,8 @@ func checkToolVersions(t *buildtree.Tree, modules []*rootset.Dir, roots []*roots
 	}
 	for _, r := range roots {
 		if r.Module.IsValid() && !r.Module.IsCustom {
-			if r.Target.IsValid() { // it may have other versions of remote modules than its module
-				c.checkRequirements(r.Module, r.Target.Config, r.Rule)
+			if r.Consumer.IsValid() { // it may have other versions of remote modules than its module
+				c.checkRequirements(r.Module, r.Consumer.Config, r.Rule)
 			}
 			c.checkVersionFile(r.Module, c.nearestVersionFile(r.Module), r.Rule)
 		}

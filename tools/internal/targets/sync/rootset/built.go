@@ -23,8 +23,8 @@ func (p packageLister) setBuiltProviders(d *Dir, findings *buildtree.Findings) {
 	}
 	for _, r := range d.RulesOf(buildtree.RootKind) {
 		i := slices.IndexFunc(d.roots, func(root *Root) bool { return root.name == r.Name() })
-		if i >= 0 && d.roots[i].Module.IsValid() && d.roots[i].Target.IsValid() {
-			p.listBuilt(d, r, d.roots[i].Target.Config, !p.prune, findings)
+		if i >= 0 && d.roots[i].Module.IsValid() && d.roots[i].Consumer.IsValid() {
+			p.listBuilt(d, r, d.roots[i].Consumer.Config, !p.prune, findings)
 		}
 	}
 }

@@ -104,7 +104,8 @@ func likelyRoots(l inventory.Left, newRoots []string) []string {
 	if l.IsOwn {
 		return l.ContinuedBy
 	}
-	namesakes := slices.DeleteFunc(slices.Clone(newRoots), func(label string) bool { return bazellabel.Name(label) != bazellabel.Name(l.Label) })
+	namesakes := slices.DeleteFunc(slices.Clone(newRoots),
+		func(label string) bool { return bazellabel.Name(label) != bazellabel.Name(l.Label) })
 	if len(namesakes) > 0 {
 		return namesakes
 	}

@@ -33,24 +33,24 @@ func isStatic(t *buildtree.Tree, d *buildtree.Directory) bool {
 }
 
 // setPackages sets providers and remote_modules of a rule for a target of the module in d. old is the existing rule or nil.
-func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, target *pin.Target, retained []string) {
+func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, consumer *pin.Consumer, retained []string) {
 	previous := buildtree.AttrStrings(old, "providers")
-	providers, modules := append(p.providers(target, previous), retained...), []string{}
+	providers, modules := append(p.providers(consumer, previous), retained...), []string{}
 	if !isStatic(p.tree, d.Directory) && (old == nil || old.Attr("providers") == nil) {
 		if old != nil && old.Attr("remote_modules") != nil {
 			r.SetAttr("remote_modules", buildtree.List{Values: old.AttrStrings("remote_modules"), Explicit: true})
 		}
 		return // the target gets the whole mirror
 	}
-	for _, call := range target.Config.Calls {
+	for _, call := range consumer.Config.Calls {
 		if call.Found != nil {
 			modules = append(modules, pin.Short(call.Found.Package, p.tool))
 		}
 	}
-	if target.Config.HasUnresolved() || !isStatic(p.tree, d.Directory) { // what could not be read may need the previous entries
-		modules = append(modules, p.unreplaced(target, buildtree.AttrStrings(old, "remote_modules"))...)
+	if consumer.Config.HasUnresolved() || !isStatic(p.tree, d.Directory) { // what could not be read may need the previous entries
+		modules = append(modules, p.unreplaced(consumer, buildtree.AttrStrings(old, "remote_modules"))...)
 		for _, entry := range previous {
-			if _, required := target.Config.Constraints[p.address(entry)]; !required {
+			if _, required := consumer.Config.Constraints[p.address(entry)]; !required {
 				providers = append(providers, entry)
 			}
 		}
@@ -60,10 +60,10 @@ func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, target *pin.Target
 }
 
 // providers returns the entries for the versions of a target.
-func (p packageLister) providers(target *pin.Target, previous []string) (entries []string) {
-	for a := range target.Config.Constraints {
+func (p packageLister) providers(consumer *pin.Consumer, previous []string) (entries []string) {
+	for a := range consumer.Config.Constraints {
 		name := a.Short(p.tool)
-		use := p.versions[target].Find(a.String(), "")
+		use := p.versions[consumer].Find(a.String(), "")
 		if use.Version != "" {
 			name += ":" + use.Version
 		} else if i := slices.IndexFunc(previous, func(entry string) bool { return p.address(entry) == a }); i >= 0 {
@@ -77,9 +77,9 @@ func (p packageLister) providers(target *pin.Target, previous []string) (entries
 }
 
 // unreplaced returns the listed modules, except for the versions that a call has just left.
-func (p packageLister) unreplaced(target *pin.Target, listed []string) []string {
+func (p packageLister) unreplaced(consumer *pin.Consumer, listed []string) []string {
 	return slices.DeleteFunc(listed, func(name string) bool {
-		return slices.ContainsFunc(p.versions[target], func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
+		return slices.ContainsFunc(p.versions[consumer], func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
 	})
 }
 
@@ -93,9 +93,9 @@ func (p packageLister) retained(r *Root) []string {
 		return nil
 	case r.Module.Read == nil: // all its files were deleted
 		return entries
-	case !r.Target.IsValid():
+	case !r.Consumer.IsValid():
 		return nil // neither its rule nor its entries are touched
-	case (p.prune || p.dropsCopied && r.isNew && r.Rule != nil) && len(r.Target.Config.Unknown) == 0 && !r.Target.Config.HasUnresolved():
+	case (p.prune || p.dropsCopied && r.isNew && r.Rule != nil) && len(r.Consumer.Config.Unknown) == 0 && !r.Consumer.Config.HasUnresolved():
 		entries = buildtree.KeptStrings(old, "providers")
 	case isRestored:
 		entries = slices.Clone(restored.Providers)
@@ -105,7 +105,7 @@ func (p packageLister) retained(r *Root) []string {
 		}
 	}
 	return slices.DeleteFunc(entries, func(entry string) bool {
-		_, required := r.Target.Config.Constraints[p.address(entry)]
+		_, required := r.Consumer.Config.Constraints[p.address(entry)]
 		_, isBuilt := p.built.Versions[p.address(entry)]
 		return required || isBuilt
 	})

@@ -49,15 +49,15 @@ func (s *Set) Lists() map[string]pin.Lists {
 }
 
 // CommittedLists returns the pins that the last commit has for some roots, by label.
-func (s *Set) CommittedLists(roots []*pin.Target) map[string]pin.Lists {
+func (s *Set) CommittedLists(roots []*pin.Consumer) map[string]pin.Lists {
 	all := map[string]pin.Lists{}
 	if len(roots) == 0 || s.head.inventory() == nil {
 		return all
 	}
-	for _, t := range roots {
-		if e := s.head.inventory().Find(t.Label); e != nil {
-			e = cmp.Or(s.head.pinnedRule(t.Label), e)
-			all[t.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
+	for _, c := range roots {
+		if e := s.head.inventory().Find(c.Label); e != nil {
+			e = cmp.Or(s.head.pinnedRule(c.Label), e)
+			all[c.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
 		}
 	}
 	return all
@@ -76,9 +76,9 @@ func ParseLists(dir string, text []byte) map[string]pin.Lists {
 	return all
 }
 
-// Targets returns the modules and then the root modules, for a pin.Input. Unless rules are going to be generated, only
+// Consumers returns the modules and then the root modules, for a pin.Input. Unless rules are going to be generated, only
 // those that list versions already keep them there. Call it once.
-func (s *Set) Targets(generating bool, scopeOf func(dir, label string, read *config.Directory) pin.Scope) (targets []*pin.Target) {
+func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *config.Directory) pin.Scope) (consumers []*pin.Consumer) {
 	describe := func(label string, pkg, module *Dir, old *rule.Rule) pin.Rule {
 		t := pin.Rule{Label: label}
 		lists := listsOf(old)
@@ -107,39 +107,39 @@ func (s *Set) Targets(generating bool, scopeOf func(dir, label string, read *con
 		}
 		own.HasHiddenRoots = d.proxy != nil
 		own.HasUnseenRoots = d.hasHiddenRoots
-		d.target = pin.NewDirectory(d.Path, d.Read, own, scopeOf(d.Path, own.Label, d.Read), lock)
+		d.consumer = pin.NewDirectory(d.Path, d.Read, own, scopeOf(d.Path, own.Label, d.Read), lock)
 		if d.proxy != nil {
-			d.proxy.Target = d.target
+			d.proxy.Consumer = d.consumer
 		}
-		targets = append(targets, d.target)
+		consumers = append(consumers, d.consumer)
 	}
 	for _, r := range s.All {
-		if d := r.Module; d != nil && d.target != nil {
-			r.Target = pin.NewRoot(d.target, describe(r.Label(), r.pkg, d, r.Rule))
+		if d := r.Module; d != nil && d.consumer != nil {
+			r.Consumer = pin.NewRoot(d.consumer, describe(r.Label(), r.pkg, d, r.Rule))
 		} else {
-			r.Target = pin.NewRoot(nil, pin.Rule{Label: r.Label()})
+			r.Consumer = pin.NewRoot(nil, pin.Rule{Label: r.Label()})
 		}
-		targets = append(targets, r.Target)
+		consumers = append(consumers, r.Consumer)
 	}
-	return targets
+	return consumers
 }
 
-// Adopt takes over the versions of a plan whose input begins with Targets, and the configurations that it has read again with other
+// Adopt takes over the versions of a plan whose input begins with Consumers, and the configurations that it has read again with other
 // remote modules.
 func (s *Set) Adopt(plan *pin.Plan) {
 	s.packages.versions = plan.Versions
 	for i, d := range s.Modules {
-		d.target = plan.Targets[i]
+		d.consumer = plan.Consumers[i]
 		if d.proxy != nil {
-			d.proxy.Target = d.target
+			d.proxy.Consumer = d.consumer
 		}
-		if d.Read != d.target.Config {
-			s.tree.SetRead(d.Directory, d.target.Config)
+		if d.Read != d.consumer.Config {
+			s.tree.SetRead(d.Directory, d.consumer.Config)
 			s.States.setModule(d.Directory)
 		}
 	}
 	for i, r := range s.All {
-		r.Target = plan.Targets[len(s.Modules)+i]
+		r.Consumer = plan.Consumers[len(s.Modules)+i]
 	}
 }
 
@@ -150,8 +150,8 @@ func (s *Set) Repin() (changes []buildtree.Change) {
 		if d.File == nil || !d.IsWritable {
 			continue
 		}
-		repin := func(old *rule.Rule, module *Dir, target *pin.Target, holder *Root) {
-			if old == nil || !target.Listed || !target.IsValid() {
+		repin := func(old *rule.Rule, module *Dir, consumer *pin.Consumer, holder *Root) {
+			if old == nil || !consumer.Listed || !consumer.IsValid() {
 				return
 			}
 			var retained []string
@@ -159,14 +159,14 @@ func (s *Set) Repin() (changes []buildtree.Change) {
 				retained = s.packages.retained(holder)
 			}
 			r := rule.NewRule(old.Kind(), old.Name())
-			s.packages.setPackages(r, old, module, target, retained)
+			s.packages.setPackages(r, old, module, consumer, retained)
 			rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.File.Path)
 		}
 		for _, old := range d.ModuleRules {
-			repin(old, d, d.target, d.proxy)
+			repin(old, d, d.consumer, d.proxy)
 		}
 		for _, r := range d.roots {
-			repin(r.Rule, r.Module, r.Target, r)
+			repin(r.Rule, r.Module, r.Consumer, r)
 		}
 		text := buildtree.Format(d.File, d.File.File.Stmt)
 		change := buildtree.Change{Path: path.Join(d.Path, filepath.Base(d.File.Path)), Old: d.File.Content, New: text}

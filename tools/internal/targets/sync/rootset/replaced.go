@@ -141,11 +141,11 @@ func (m remover) passesOnPins(r *Root) bool {
 	}
 	heirs := slices.DeleteFunc(slices.Clone(r.pkg.roots), func(other *Root) bool { return other.Environment == nil })
 	return len(heirs) > 0 && !slices.ContainsFunc(heirs, func(heir *Root) bool {
-		if heir.Target == nil || !heir.Target.IsValid() {
+		if heir.Consumer == nil || !heir.Consumer.IsValid() {
 			return true
 		}
 		written := rule.NewRule(buildtree.RootKind, heir.name)
-		m.packages.setPackages(written, heir.Rule, heir.Module, heir.Target, m.packages.retained(heir))
+		m.packages.setPackages(written, heir.Rule, heir.Module, heir.Consumer, m.packages.retained(heir))
 		return !listsAll(written, r.Rule, "providers") || !listsAll(written, r.Rule, "remote_modules")
 	})
 }

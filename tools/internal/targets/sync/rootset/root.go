@@ -22,7 +22,7 @@ type Dir struct {
 	exports      []string // variable and backend files that roots of other packages use
 
 	// Only for modules.
-	target *pin.Target
+	consumer *pin.Consumer
 	// proxy is set if the module has roots that sync cannot edit. Its own rule then remembers the providers they have used.
 	proxy *Root
 	// hasHiddenRoots is set if a macro or a comprehension may declare roots of the module, whose states are unknown.
@@ -44,11 +44,11 @@ func (d *Dir) hasEnvironments() bool {
 
 // Root is a tf_root_module.
 type Root struct {
-	pkg    *Dir
-	name   string
-	Rule   *rule.Rule // nil for a new one
-	Module *Dir       // nil if its module is not one that sync manages
-	Target *pin.Target
+	pkg      *Dir
+	name     string
+	Rule     *rule.Rule // nil for a new one
+	Module   *Dir       // nil if its module is not one that sync manages
+	Consumer *pin.Consumer
 
 	Environment *environment.Environment // set if a directive describes it
 	replaces    *rule.Rule               // of a new environment: the default root, whose state it may take over

@@ -11,10 +11,10 @@ import (
 // Rules returns the tf_root_module rules to merge into a package.
 func (s *Set) Rules(d *buildtree.Directory) (rules []*rule.Rule) {
 	for _, root := range s.dirs[d].roots {
-		if root.Module.IsValid() && root.Target.IsValid() {
+		if root.Module.IsValid() && root.Consumer.IsValid() {
 			r := rule.NewRule(buildtree.RootKind, root.name)
 			r.SetAttr("module", ":"+root.Module.ModuleName) // not merged into an existing rule
-			s.packages.setPackages(r, root.Rule, root.Module, root.Target, s.packages.retained(root))
+			s.packages.setPackages(r, root.Rule, root.Module, root.Consumer, s.packages.retained(root))
 			rules = append(rules, r)
 		}
 	}
@@ -28,7 +28,7 @@ func (s *Set) SetModulePins(d *buildtree.Directory, r, old *rule.Rule) {
 	if module.proxy != nil {
 		retained = s.packages.retained(module.proxy)
 	}
-	s.packages.setPackages(r, old, module, module.target, retained)
+	s.packages.setPackages(r, old, module, module.consumer, retained)
 }
 
 // EnvironmentBackends returns the backend files of a package's environments.

@@ -49,7 +49,7 @@ func (s *Set) Settle() Settled {
 	usedValues := s.exportValues()
 	for _, r := range s.All {
 		if r.Module.IsValid() { // its own remote modules may contradict the configuration
-			s.findings.Problems = append(s.findings.Problems, r.Target.Config.Errors...)
+			s.findings.Problems = append(s.findings.Problems, r.Consumer.Config.Errors...)
 		}
 	}
 	newOrderer(s.tree, s.States, s.All, path.Dir(s.tree.MirrorJSON), s.findings).infer()

@@ -57,7 +57,7 @@ func (c *Checkout) Warnings(o buildfiles.Options) string {
 	w, err := Load(c.Context(), o)
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Targets(true, noScope)
+	w.Consumers(true, noScope)
 	w.Generate()
 	return strings.Join(w.Warnings, "\n")
 }
@@ -146,7 +146,7 @@ func (c *Checkout) OutOfDate() (names []string) {
 	w, err := Load(c.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.Terraform, MirrorJSON: mirrorJSON, IsCheck: true})
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Targets(true, noScope)
+	w.Consumers(true, noScope)
 	for _, change := range w.Generate() {
 		names = append(names, change.Path)
 	}

@@ -78,7 +78,7 @@ func GenerateWorkspace(t *testing.T, dir string, moves ...moved.Move) (w *buildg
 		now.Locks[d.Path] = d.Read.Locked
 	}
 	in := pin.Input{
-		Targets: w.Targets(true, noScope), Now: pin.NewState(now, pin.EntriesOf(manifest, nil)), Manifest: manifest, HandWritten: true,
+		Consumers: w.Consumers(true, noScope), Now: pin.NewState(now, pin.EntriesOf(manifest, nil)), Manifest: manifest, HandWritten: true,
 	}
 	plan, err := pin.NewPlan(t.Context(), in, pin.NewCatalog(provider.Terraform, nil))
 	Check(t, err)

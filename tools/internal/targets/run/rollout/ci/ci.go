@@ -75,7 +75,7 @@ func (j Job) head(ctx context.Context) (string, error) {
 
 func (j Job) artifact(name string) string { return filepath.Join(j.Artifacts, name) }
 
-// summarize adds to the job's page. The log has the same facts, so a failure is no reason to stop.
+// summarize adds to the job's page. The log has the same text, so a failure is no reason to stop.
 func (j Job) summarize(markdown string) {
 	if err := j.Service.Summarize(markdown); err != nil {
 		j.Say("warning: %v", err)

@@ -63,7 +63,8 @@ func planRows(root Result) (rows []row) {
 	return rows
 }
 
-// planLine keeps the indentation, and IPv6 ranges such as ::/0. A workflow may print the summary, but a command has a name and a second "::".
+// planLine keeps the indentation, and IPv6 ranges such as ::/0. A workflow may print the summary, but a command has a name and a second
+// "::".
 func planLine(text string) string {
 	rest := strings.TrimLeft(text, " ")
 	if strings.Count(rest, "::") == 1 || strings.HasPrefix(rest, "::/") {

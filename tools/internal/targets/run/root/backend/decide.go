@@ -15,8 +15,8 @@ import (
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
-// facts are all that the decision about an init depends on.
-type facts struct {
+// factors are all that the decision about an init depends on.
+type factors struct {
 	Setup
 	note        Note
 	record      tfcli.Record // the target's
@@ -61,7 +61,7 @@ type ambiguousSources []tfcli.Backend
 func (ambiguousSources) Error() string { return "several states to migrate" }
 
 // decide keeps the record true to where the state is, so that init stops at a change and at nothing else.
-func decide(f facts) (decision, error) {
+func decide(f factors) (decision, error) {
 	d := decision{note: f.note, record: f.record}
 	d.note.Declared = f.Declared != nil
 	if f.Declared != nil {
@@ -79,12 +79,12 @@ func decide(f facts) (decision, error) {
 }
 
 // wanted returns the backend that init arrives at if it is given settings.
-func (f facts) wanted() tfcli.Backend { return f.Effective().With(f.given) }
+func (f factors) wanted() tfcli.Backend { return f.Effective().With(f.given) }
 
-func (f facts) address(b tfcli.Backend) stateaddr.Address { return stateaddr.Of(b, f.context) }
+func (f factors) address(b tfcli.Backend) stateaddr.Address { return stateaddr.Of(b, f.context) }
 
 // outcome returns the backend that init arrives at, unless it stops for a change.
-func (f facts) outcome(d decision) tfcli.Backend {
+func (f factors) outcome(d decision) tfcli.Backend {
 	isConfigured := d.settings != nil || len(f.given) > 0 || f.line.Enabled("reconfigure")
 	mayOverrideBlock := !f.byHand && !f.note.AsWritten && f.note.Attribute == f.Attributes // by the last init, which has succeeded
 	if d.record.Found && !isConfigured && (mayOverrideBlock || f.AgreesWith(d.record.Backend)) {
@@ -94,18 +94,18 @@ func (f facts) outcome(d decision) tfcli.Backend {
 }
 
 // migrates ignores TF_CLI_ARGS*, which is no decision about one root's state.
-func (f facts) migrates() bool {
+func (f factors) migrates() bool {
 	return f.line.Typed().Enabled("migrate-state") || f.line.Typed().Enabled("force-copy")
 }
 
 // copies reports whether terraform's init would migrate, also for a flag in TF_CLI_ARGS*.
-func (f facts) copies() bool {
+func (f factors) copies() bool {
 	return (f.line.Enabled("force-copy") || f.line.Enabled("migrate-state")) && !f.line.Enabled("reconfigure") && !f.line.Disabled("backend")
 }
 
 // follow takes over the plain tool's record, which has the settings of a partial configuration. The target follows it
 // until it gets backend settings of its own.
-func (f facts) follow(d decision) decision {
+func (f factors) follow(d decision) decision {
 	hasRunImplicitly := f.note.Dir != "" && f.Block == nil
 	isFirst := !f.initialized && !hasRunImplicitly
 	configures := f.Replacement != nil || f.line.Has("backend-config", "force-copy", "migrate-state", "reconfigure")
@@ -118,14 +118,14 @@ func (f facts) follow(d decision) decision {
 	return d
 }
 
-func (f facts) canFollow() bool {
+func (f factors) canFollow() bool {
 	isForeignLocal := f.plain.Type == tfcli.Local && f.Source != f.Package
 	return f.plain.Found && f.Replacement == nil && !isForeignLocal
 }
 
 // checkPlain stops an init that would use or copy other states than plain init has chosen last. Its record may also be older than the
 // code, so only the user can tell which are meant, by an init that copies nothing.
-func (f facts) checkPlain(d decision) error {
+func (f factors) checkPlain(d decision) error {
 	switch {
 	case !f.canFollow(): // the plain tool has no record that applies to the target
 		return nil
@@ -161,7 +161,7 @@ func (f facts) checkPlain(d decision) error {
 }
 
 // plainHasChosenLast reports whether the latest choice of states is that of plain init, and not the target's.
-func (f facts) plainHasChosenLast(d decision) bool {
+func (f factors) plainHasChosenLast(d decision) bool {
 	isSameStore := f.note.PlainFile.Store == f.plainFile.Store // not so in a restored CI artifact
 	switch {
 	case f.note.Plain != d.note.Plain: // plain init has changed its backend settings, or the target has never compared the records
@@ -175,7 +175,7 @@ func (f facts) plainHasChosenLast(d decision) bool {
 }
 
 // startsWithoutRecord reports whether init goes by the code and its flags, and not by the target's record.
-func (f facts) startsWithoutRecord(d decision) bool {
+func (f factors) startsWithoutRecord(d decision) bool {
 	if f.copies() { // a record is the source of the copy
 		return !d.record.Found
 	}
@@ -183,7 +183,7 @@ func (f facts) startsWithoutRecord(d decision) bool {
 }
 
 // haveSameStates also compares another workspace, since some settings locate only those.
-func (f facts) haveSameStates(a, b tfcli.Backend) bool {
+func (f factors) haveSameStates(a, b tfcli.Backend) bool {
 	isSame := func(workspace string) bool {
 		f.context.Workspace = workspace
 		return f.address(a).Same(f.address(b))
@@ -192,7 +192,7 @@ func (f facts) haveSameStates(a, b tfcli.Backend) bool {
 }
 
 // difference returns the addresses of two backends. Those may be equal, as when only workspace_dir differs. It then names the settings.
-func (f facts) difference(a, b tfcli.Backend) string {
+func (f factors) difference(a, b tfcli.Backend) string {
 	if f.address(a).String() != f.address(b).String() {
 		return fmt.Sprintf("they select %s and %s", f.address(a), f.address(b))
 	}
@@ -201,12 +201,12 @@ func (f facts) difference(a, b tfcli.Backend) string {
 	return "they differ in " + strings.Join(names, ", ")
 }
 
-func (f facts) adoptedNote() Note {
+func (f factors) adoptedNote() Note {
 	return Note{Dir: fsutil.Relative(f.Checkout, f.Source), Plain: f.Identity(f.plain.In(f.Source)), PlainFile: f.plainFile, Follows: true}
 }
 
 // relocate makes the record valid for the working directory.
-func (f facts) relocate(d decision) decision {
+func (f factors) relocate(d decision) decision {
 	from := f.Dir
 	if d.record.Found {
 		from = filepath.Join(f.Checkout, d.note.Dir)
@@ -225,7 +225,7 @@ func (f facts) relocate(d decision) decision {
 }
 
 // respell records a local backend with its paths as the configuration spells them, where they mean the same.
-func (f facts) respell(absolute tfcli.Backend) tfcli.Record {
+func (f factors) respell(absolute tfcli.Backend) tfcli.Record {
 	b := absolute.With(nil)
 	written := f.Effective()
 	for name := range tfcli.LocalDefaults {
@@ -241,7 +241,7 @@ func (f facts) respell(absolute tfcli.Backend) tfcli.Record {
 
 // chooseSettings passes settings only where that is necessary. Any make init forget those that -backend-config has
 // once added.
-func (f facts) chooseSettings(d decision) decision {
+func (f factors) chooseSettings(d decision) decision {
 	edited := d.note.Attribute != "" && d.note.Attribute != f.Attributes
 	startsAnew := edited || !d.record.Found || f.line.Enabled("reconfigure")
 	onlyMoved := d.note.Moved && !startsAnew
@@ -264,7 +264,7 @@ func (f facts) chooseSettings(d decision) decision {
 
 // keepTyped repeats the settings of the user's init, which the flags of TF_CLI_ARGS* would make the automatic one forget. Each lasts until
 // those flags have a new value for it. No digest of a credential is kept, so theirs is always new.
-func (f facts) keepTyped(d decision) decision {
+func (f factors) keepTyped(d decision) decision {
 	switch {
 	case !f.line.Has("backend-config", "reconfigure"), f.line.Disabled("backend"): // init keeps the record
 	case f.byHand, !d.record.Found, d.record.Type != f.Written().Type:
@@ -281,7 +281,7 @@ func (f facts) keepTyped(d decision) decision {
 }
 
 // chooseSource sets the backend from which init migrates.
-func (f facts) chooseSource(d decision) (decision, error) {
+func (f factors) chooseSource(d decision) (decision, error) {
 	if f.migrates() {
 		sources := d.note.Bypassed
 		if !d.record.Found && !f.line.Enabled("force-copy") { // the backend may have newer state, so terraform must ask
@@ -303,7 +303,7 @@ func (f facts) chooseSource(d decision) (decision, error) {
 }
 
 // sparesDefaultState reports whether a first init must not move or erase the state of the implicit backend.
-func (f facts) sparesDefaultState() bool {
+func (f factors) sparesDefaultState() bool {
 	if f.Replacement != nil || f.Declared != nil { // it may be another root's; guard.CheckState decides instead
 		return true
 	}

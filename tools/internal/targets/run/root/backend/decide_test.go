@@ -30,7 +30,7 @@ type situation struct {
 	follows, isUpstream                   bool
 }
 
-func (s situation) facts(t *testing.T) facts {
+func (s situation) factors(t *testing.T) factors {
 	dir := filepath.Join(t.TempDir(), "live")
 	record := func(text string) tfcli.Record {
 		if text == "" {
@@ -38,7 +38,7 @@ func (s situation) facts(t *testing.T) facts {
 		}
 		return tfcli.Record{Backend: tfcli.Backend{Type: "s3", Config: settings(s.block + " " + text)}, Found: true}
 	}
-	f := facts{
+	f := factors{
 		Setup: Setup{
 			Block: &config.Backend{Type: "s3", Settings: map[string]cty.Value{}}, Checkout: filepath.Dir(dir), Source: dir, Package: dir, Dir: dir,
 		},
@@ -81,7 +81,7 @@ func TestDecide(t *testing.T) {
 		"upstream ignores the shell":     {situation{block: bucket, declared: "key=a", shell: "key=b bucket=c", isUpstream: true}, "b/a", false},
 		"unknown address is not assumed": {situation{declared: "key=dev", record: "key=dev"}, "", false},
 	} {
-		f := c.facts(t)
+		f := c.factors(t)
 		d, err := decide(f)
 		location := f.address(f.outcome(d)).Location
 		reconfigures := f.line.With(d.flags...).Enabled("reconfigure")
@@ -99,7 +99,7 @@ func TestContradictions(t *testing.T) {
 		"use_lockfile=false":    {"use_lockfile"},
 		"key=prod bucket=other": {"bucket", "key"},
 	} {
-		_, err := decide(situation{block: "bucket=b endpoint=s3.test", declared: "key=dev use_lockfile=true", shell: shell}.facts(t))
+		_, err := decide(situation{block: "bucket=b endpoint=s3.test", declared: "key=dev use_lockfile=true", shell: shell}.factors(t))
 		if got, _ := errors.AsType[contradiction](err); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v %v", shell, got, err)
 		}
@@ -124,7 +124,7 @@ func TestMigrationSource(t *testing.T) {
 		"-force-copy after a stop":             {flag: "force-copy", record: "key=a", reported: one, want: tfcli.Local},
 		"own record comes first":               {flag: "migrate-state", record: "key=a", found: one, want: "s3"},
 	} {
-		f := situation{block: "bucket=b", record: c.record}.facts(t)
+		f := situation{block: "bucket=b", record: c.record}.factors(t)
 		f.line = f.line.With(tfcli.Switch(c.flag))
 		f.otherStates = c.found
 		f.note.Bypassed = c.reported
@@ -146,7 +146,7 @@ func TestLocalStateStaysWhenStaged(t *testing.T) {
 		"../states/prod.tfstate": "states/prod.tfstate",
 		"":                       "live/terraform.tfstate",
 	} {
-		f := situation{record: "path=" + recorded}.facts(t)
+		f := situation{record: "path=" + recorded}.factors(t)
 		f.Block.Type = tfcli.Local
 		f.record.Type = tfcli.Local
 		f.Staged = true
@@ -159,7 +159,7 @@ func TestLocalStateStaysWhenStaged(t *testing.T) {
 }
 
 func TestDivergence(t *testing.T) {
-	f := situation{block: "bucket=b", record: "key=dev", plain: "key=prod"}.facts(t)
+	f := situation{block: "bucket=b", record: "key=dev", plain: "key=prod"}.factors(t)
 	f.plainFile = Write{"now", "here"}
 	dev, prod := f.Identity(f.record.Backend), f.Identity(f.plain.Backend)
 	for name, c := range map[string]struct {
@@ -183,7 +183,7 @@ func TestDivergence(t *testing.T) {
 
 func TestRepeatedPlainInitStopsOnlyForOtherStates(t *testing.T) {
 	for added, want := range map[string]error{"max_retries=9": nil, "workspace_key_prefix=other": errDiverged} {
-		f := situation{block: "bucket=b", record: "key=prod " + added, plain: "key=prod"}.facts(t)
+		f := situation{block: "bucket=b", record: "key=prod " + added, plain: "key=prod"}.factors(t)
 		f.note.Plain, f.note.PlainFile, f.plainFile = f.Identity(f.plain.Backend), Write{"earlier", "here"}, Write{"now", "here"}
 		if _, err := decide(f); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", added, err, want)

@@ -61,7 +61,7 @@ var errNoBackend = errors.New("init would skip the backend")
 
 // decideDeclared takes the settings from the attributes at every init. The record only tells whether the state's address
 // has changed, at which init stops.
-func (f facts) decideDeclared(d decision) (decision, error) {
+func (f factors) decideDeclared(d decision) (decision, error) {
 	if names := f.contradictions(); len(names) > 0 {
 		if !f.isUpstream {
 			return d, contradiction(names)
@@ -94,7 +94,7 @@ func (f facts) decideDeclared(d decision) (decision, error) {
 
 // decideCloud keeps init from migrating to a cloud block, which it does for all workspaces of the recorded or the implicit backend, and
 // without a flag. It migrates nothing from one cloud block to another.
-func (f facts) decideCloud(d decision) decision {
+func (f factors) decideCloud(d decision) decision {
 	if !d.record.Found && f.hasDefaultState || f.line.Enabled("reconfigure") {
 		return d.withRecord(f.Effective())
 	}
@@ -112,7 +112,7 @@ func (s Setup) declaredSettings() tfcli.Settings {
 
 // contradictions returns the given settings that differ from an attribute, or that move the state. The shell may supply
 // what the address lacks, such as a bucket or an endpoint.
-func (f facts) contradictions() (names []string) {
+func (f factors) contradictions() (names []string) {
 	declared := f.declaredSettings()
 	for _, name := range slices.Sorted(maps.Keys(f.given)) {
 		given := tfcli.Settings{name: f.given[name]}
@@ -125,7 +125,7 @@ func (f facts) contradictions() (names []string) {
 }
 
 // moves reports whether a given setting changes an address that is known without it.
-func (f facts) moves(name string) bool {
+func (f factors) moves(name string) bool {
 	with := f.address(f.wanted())
 	without := f.address(f.wanted().With(tfcli.Settings{name: f.Effective().Config[name]}))
 	namesServer := without.Server != "" || without.Tenant != "" || f.Effective().Config[name] != nil

@@ -25,6 +25,6 @@
 // Before all that, an undeclared root stops if its backend or workspace was chosen with another TF_DATA_DIR (CheckDataDir).
 // An undeclared root whose directory has moved starts with the record, the workspace and the choices of its former label (Adopt).
 //
-// Steps 2 to 6 are the pure function decide. Init collects its facts and carries out its decision, and Binding tells the result.
+// Steps 2 to 6 are the pure function decide. Init collects its factors and carries out its decision, and Binding tells the result.
 // Package migration copies the state of a declared root, and package guard stops a run whose state is elsewhere.
 package backend

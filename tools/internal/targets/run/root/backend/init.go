@@ -19,7 +19,7 @@ type Init struct {
 	binding *Binding
 	target  *target.Root
 
-	keepsLocalState bool   // see facts
+	keepsLocalState bool   // see factors
 	decided         Note   // its settings count once init has written the record
 	former          string // a digest of the record before that
 	isMeant         bool   // init arrives at the backend that is meant with this TF_DATA_DIR
@@ -31,7 +31,7 @@ func NewInit(b *Binding) *Init { return &Init{binding: b, target: b.Target} }
 
 // Predict returns the backend that an init would arrive at, with absolute paths. It changes nothing.
 func (i *Init) Predict(line tfcli.CommandLine, byHand bool) (tfcli.Backend, error) {
-	f := i.facts(line, byHand)
+	f := i.factors(line, byHand)
 	d, err := decide(f)
 	if err != nil {
 		return tfcli.Backend{}, explain(i.target, err)
@@ -42,7 +42,7 @@ func (i *Init) Predict(line tfcli.CommandLine, byHand bool) (tfcli.Backend, erro
 // MigratesPastPlain reports whether the user asks for a migration in which terraform would find no old backend, although the plain tool
 // has initialized one.
 func (i *Init) MigratesPastPlain(line tfcli.CommandLine) bool {
-	f := i.facts(line, true)
+	f := i.factors(line, true)
 	if !f.copies() || !f.plain.Found {
 		return false
 	}
@@ -61,7 +61,7 @@ func (i *Init) Release(line tfcli.CommandLine) (tfcli.CommandLine, error) {
 		}
 		return line, os.RemoveAll(i.target.Store.Data(tfcli.RecordFile))
 	}
-	d, err := decide(i.facts(line, true))
+	d, err := decide(i.factors(line, true))
 	keepsRecord := err == nil && d.record.Found && i.binding.AgreesWith(d.record.Backend)
 	if keepsRecord && !line.Has("backend-config") {
 		return line, nil
@@ -83,7 +83,7 @@ func ForgetEmpty(b *Binding) error {
 
 // Before prepares the record for an init, and adds the backend's settings to its command line.
 func (i *Init) Before(line tfcli.CommandLine, byHand bool) (tfcli.CommandLine, error) {
-	f := i.facts(line, byHand)
+	f := i.factors(line, byHand)
 	d, err := decide(f)
 	if err != nil {
 		return line, explain(i.target, err)
@@ -165,8 +165,8 @@ func (i *Init) added(line tfcli.CommandLine, byHand bool) []tfcli.Flag {
 	return OwnNote(i.target).Added
 }
 
-func (i *Init) facts(line tfcli.CommandLine, byHand bool) facts {
-	f := facts{
+func (i *Init) factors(line tfcli.CommandLine, byHand bool) factors {
+	f := factors{
 		Setup:           i.binding.Setup,
 		note:            OwnNote(i.target),
 		record:          i.target.Store.Record(),
@@ -197,7 +197,7 @@ func (i *Init) facts(line tfcli.CommandLine, byHand bool) facts {
 }
 
 // write stores a decision. In this order the record and its note agree, wherever the run is killed.
-func write(t *target.Root, f facts, d decision) error {
+func write(t *target.Root, f factors, d decision) error {
 	file := t.Store.Data(tfcli.RecordFile)
 	if d.adopt {
 		if err := os.RemoveAll(file); err != nil {

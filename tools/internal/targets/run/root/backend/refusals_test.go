@@ -41,7 +41,7 @@ func newRoot(t *testing.T) *target.Root {
 }
 
 func TestCommandsThatBypassADeclaredState(t *testing.T) {
-	f := situation{block: "bucket=b", declared: "key=prod"}.facts(t)
+	f := situation{block: "bucket=b", declared: "key=prod"}.factors(t)
 	root := newRoot(t)
 	for command, want := range map[string]error{
 		"apply":                         nil,
@@ -69,7 +69,7 @@ func TestAutomaticInitOfDeclaredRoot(t *testing.T) {
 		"another key": {"true", "key=dev", ErrContradiction},
 		"no backend":  {"false", "key=prod", ErrContradiction},
 	} {
-		f := situation{block: "bucket=b", declared: "key=prod", record: "key=dev", shell: c.shell}.facts(t)
+		f := situation{block: "bucket=b", declared: "key=prod", record: "key=dev", shell: c.shell}.factors(t)
 		f.line = f.line.With(tfcli.Option("backend", c.backend))
 		if _, err := decide(f); !errors.Is(explain(newRoot(t), err), c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
@@ -80,7 +80,7 @@ func TestAutomaticInitOfDeclaredRoot(t *testing.T) {
 func TestInitThatPassesOverPlainInit(t *testing.T) {
 	for _, command := range []string{"init -reconfigure", "init -force-copy"} {
 		for plain, want := range map[string]error{"key=prod": nil, "key=dev": errPassesOverPlain} {
-			f := situation{block: "bucket=b key=prod", record: "key=prod", plain: plain}.facts(t)
+			f := situation{block: "bucket=b key=prod", record: "key=prod", plain: plain}.factors(t)
 			f.line = parse(t, command)
 			if _, err := decide(f); !errors.Is(err, want) {
 				t.Errorf("%s after a plain init with %s: got %v, want %v", command, plain, err, want)
@@ -91,27 +91,27 @@ func TestInitThatPassesOverPlainInit(t *testing.T) {
 
 // An init that finds no record of its backend moves the directory's terraform.tfstate there, and empties the file.
 func TestInitLeavesALocalStateAlone(t *testing.T) {
-	declareCloud := func(f *facts) {
+	declareCloud := func(f *factors) {
 		f.Block = &config.Backend{Type: tfcli.Cloud}
 		f.Declared = &Declaration{}
 	}
 	for name, c := range map[string]struct {
-		arrange func(*facts)
+		arrange func(*factors)
 		want    string // the type of the backend that init finds recorded
 	}{
-		"as the plain tool":     {func(*facts) {}, ""},
-		"backend attribute":     {func(f *facts) { f.Replacement = new(f.Configured()) }, "s3"},
-		"declared state":        {func(f *facts) { f.Declared = &Declaration{Settings: settings("key=dev")} }, "s3"},
-		"the launcher migrates": {func(f *facts) { f.keepsLocalState = true }, "s3"},
-		"block for that file":   {func(f *facts) { f.Block = &config.Backend{Type: tfcli.Local} }, tfcli.Local},
+		"as the plain tool":     {func(*factors) {}, ""},
+		"backend attribute":     {func(f *factors) { f.Replacement = new(f.Configured()) }, "s3"},
+		"declared state":        {func(f *factors) { f.Declared = &Declaration{Settings: settings("key=dev")} }, "s3"},
+		"the launcher migrates": {func(f *factors) { f.keepsLocalState = true }, "s3"},
+		"block for that file":   {func(f *factors) { f.Block = &config.Backend{Type: tfcli.Local} }, tfcli.Local},
 		"cloud block":           {declareCloud, tfcli.Cloud},
-		"cloud block after a local one": {func(f *facts) {
+		"cloud block after a local one": {func(f *factors) {
 			declareCloud(f)
 			f.record.Found = true
 			f.line = parse(t, "init -reconfigure")
 		}, tfcli.Cloud},
 	} {
-		f := situation{block: "bucket=b key=prod"}.facts(t)
+		f := situation{block: "bucket=b key=prod"}.factors(t)
 		f.hasDefaultState = true
 		c.arrange(&f)
 		d, err := decide(f)
@@ -147,7 +147,7 @@ func TestPlanOfAnotherState(t *testing.T) {
 		"unknown address, same key":    {unknown, unknown, "default", false},
 		"unknown address, another key": {unknown, "key=dev", "default", true},
 	} {
-		f := situation{declared: "key=prod", record: c.record}.facts(t)
+		f := situation{declared: "key=prod", record: c.record}.factors(t)
 		b := Binding{Setup: f.Setup, Target: newRoot(t)}
 		must(t, tfcli.WriteRecord(b.Target.Store.Data(tfcli.RecordFile), f.record.Backend))
 		plan := tfcli.PlanFile{Backend: tfcli.Backend{Type: "s3", Config: settings(c.planned)}, Workspace: c.workspace}

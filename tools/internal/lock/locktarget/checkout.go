@@ -1,0 +1,162 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"path"
+	"path/filepath"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/moved"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/history"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// Options are what sync and the lock target have in common.
+type Options struct {
+	Lock       verifier.Options // its Lockfile is at the top of the workspace
+	Executable string           // as started, to find the Bazel server
+	Unabridged bool             // warnings have whole lists
+	Prune      bool             // drop the providers that are kept only for a state
+	Deleted    []string         // see pin.Input
+	Moves      []moved.Move
+	DryRun     bool   // do all but the last step
+	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
+
+	optional  buildfiles.Targets // the parameter of the exported function that has started the run
+	templates tgunits.Templates  // see settlePlan; nil at first
+	texts     *module.Texts      // of those templates; set by open
+
+	isMirrorUnread bool // the manifest has none of the entries of mirror_json; see ForWorkspace
+}
+
+// checkout is a workspace, with what its lockfile and mirror_json record before the run.
+type checkout struct {
+	Options
+	dir      string     // absolute, without symbolic links
+	facts    fact.Facts // with the record laid over them
+	hasFacts bool       // Bazel records them
+	mirror   mirrorFile
+	record   recordFile
+	versions *versionsFiles // filled as the directories become known
+	writes   bool           // the run is no check
+	trees    *git.Trees
+
+	headFacts  func() (fact.Facts, error)       // like Lock.Committed, but of HEAD even if there is a base
+	movesSince func(inventory []byte) pin.Moves // set by gather
+}
+
+// reserve keeps Bazel's server and other runs from writing the checkout, if this one is going to. It sets Lock.IsJustRecorded.
+func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (release func(), err error) {
+	if !writes {
+		return func() {}, nil
+	}
+	// The server stops first: it writes the lockfile once more, which would undo the work of a run that this one has waited for.
+	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil {
+		o.Lock.IsJustRecorded = server.MayHaveWritten()
+		_ = server.Stop(ctx, o.Lock.Notice) // write warns if it is still running
+	}
+	top := filepath.Dir(o.Lock.Lockfile)
+	releaseCheckout, err := fsutil.LockDir(ctx, top, func() { o.Lock.Waiting(top) })
+	if err != nil || mirrorJSON == "" {
+		return releaseCheckout, err
+	}
+	releaseFile, err := fsutil.Lock(ctx, mirrorJSON, func() { o.Lock.Waiting(mirrorJSON) }) // `tfmirror gather` takes only this lock
+	if err != nil {
+		releaseCheckout()
+		return nil, err
+	}
+	return func() {
+		releaseFile()
+		releaseCheckout()
+	}, nil
+}
+
+// open reads the facts and mirror_json. Its path is empty if the entries are hand-written.
+func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
+	o.texts = cmp.Or(o.texts, &module.Texts{})
+	co := checkout{Options: o, dir: fsutil.Canonical(filepath.Dir(o.Lock.Lockfile)), writes: writes, trees: &git.Trees{}}
+	co.facts, co.hasFacts = recordedFacts(o.Lock)
+	co.headFacts = committedFacts(ctx, o.Lock, "HEAD")
+	co.Lock.Committed = co.headFacts
+	if o.Lock.Base != "" {
+		co.Lock.Committed = committedFacts(ctx, o.Lock, o.Lock.Base)
+	}
+	var err error
+	if mirrorJSON != "" {
+		if co.mirror, err = readMirror(ctx, mirrorJSON, co.relative(mirrorJSON), co.history(nil)); err != nil {
+			return checkout{}, err
+		}
+	}
+	if co.mirror.isConflicted || o.isMirrorUnread {
+		co.Lock.Request = withAllEntries(o.Lock.Request, co.mirror.file)
+	}
+	if co.record, err = readRecord(co); err != nil {
+		return checkout{}, err
+	}
+	co.facts = co.record.inUse.Over(co.facts)
+	co.versions = newVersionsFiles(ctx, co)
+	return co, nil
+}
+
+// recordedFacts returns what the lockfile says. Locking reports an error in it. A Bazel without facts has its selections
+// in the manifest.
+func recordedFacts(o verifier.Options) (facts fact.Facts, hasFacts bool) {
+	facts = fact.Facts{}
+	for _, e := range pin.EntriesOf(o.Request, nil) {
+		if e.Version != e.Selected(nil) {
+			facts.Set(e.Key(), fact.Selection{Version: e.Version})
+		}
+	}
+	file, err := lockfile.ReadBazel(o.Lockfile)
+	if err != nil {
+		return facts, o.Request.HasFacts
+	}
+	recorded, _ := file.Facts(o.Extension)
+	maps.Copy(facts, recorded)
+	return facts, o.Request.HasFacts || file.HasFacts()
+}
+
+// committedFacts returns a function that reads the lockfile of a revision at its first call.
+func committedFacts(ctx context.Context, o verifier.Options, revision string) func() (fact.Facts, error) {
+	return sync.OnceValues(func() (fact.Facts, error) { return lockfile.FactsAt(ctx, o.Lockfile, revision, o.Extension) })
+}
+
+// files returns what the lockfile and mirror_json record.
+func (co checkout) files() pin.Files {
+	return pin.Files{
+		Tool: co.Lock.Request.Tool, Facts: co.facts, MirrorJSON: co.mirror.file, MirrorDir: path.Dir(co.mirror.name),
+		IsHandWritten: co.mirror.path == "",
+	}
+}
+
+func (co checkout) history(consumers []*pin.Consumer) history.Reader {
+	return history.NewReader(history.Workspace{
+		Lockfile: co.Lock.Lockfile, Extension: co.Lock.Extension, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Consumers: consumers,
+		MovesSince: co.movesSince, Trees: co.trees,
+	}, co.optional)
+}
+
+// relative returns a path relative to the workspace, with slashes. Links inside the workspace stay as they are.
+func (co checkout) relative(name string) string {
+	top, _ := filepath.Abs(filepath.Dir(co.Lock.Lockfile))
+	name, _ = filepath.Abs(name)
+	if rel, err := filepath.Rel(co.dir, name); err == nil && filepath.IsLocal(rel) {
+		return filepath.ToSlash(rel)
+	}
+	rel, _ := filepath.Rel(top, name)
+	return filepath.ToSlash(rel)
+}
+
+func (co checkout) abs(name string) string { return filepath.Join(co.dir, filepath.FromSlash(name)) }
+
+func (co checkout) lockFileOf(c *pin.Consumer) string { return co.abs(lockFileName(c)) }

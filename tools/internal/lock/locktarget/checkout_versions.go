@@ -1,0 +1,185 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/former"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// versionsFiles are the locked.tfversions files of a checkout, as they were read. Some may turn out not to concern the run; see records.
+type versionsFiles struct {
+	read   func(dir string) *versionsFile // nil if the run maintains no mirror_json
+	byDir  map[string]*versionsFile       // nil for a directory without one
+	book   tfversions.Book                // the records of all those files
+	former *former.Conversion             // nil unless mirror_json is in the former format
+}
+
+// versionsFile is one such file.
+type versionsFile struct {
+	text         []byte
+	file         tfversions.File // with both sides of a conflict
+	isConflicted bool
+	err          error
+}
+
+func newVersionsFiles(ctx context.Context, co checkout) *versionsFiles {
+	v := &versionsFiles{byDir: map[string]*versionsFile{}, book: tfversions.Book{}}
+	if co.mirror.path != "" {
+		v.read = func(dir string) *versionsFile { return readVersionsFile(ctx, co, path.Join(dir, tfversions.FileName)) }
+		v.former = former.NewConversion(co.files(), pin.EntriesOf(co.Lock.Request, co.facts), co.dir)
+		v.load(path.Dir(co.mirror.name))
+	}
+	return v
+}
+
+// load reads the files of some directories, each once.
+func (v *versionsFiles) load(dirs ...string) {
+	if v.read == nil {
+		return
+	}
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { _, isRead := v.byDir[dir]; return isRead })
+	files := make([]*versionsFile, len(dirs))
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i, dir := range dirs {
+		group.Go(func() error { files[i] = v.read(dir); return nil })
+	}
+	_ = group.Wait() // each file has its own error
+	for i, dir := range dirs {
+		if v.byDir[dir] = files[i]; files[i] == nil {
+			continue
+		}
+		for key, r := range files[i].file {
+			if at := path.Join(dir, key); v.book[at] == nil || precedence[r.Role] < precedence[v.book[at].Role] {
+				v.book[at] = r
+			}
+		}
+	}
+}
+
+// precedence orders the places of one directory's records. A generated unit may have a file from its template.
+var precedence = map[tfversions.Role]int{
+	tfversions.GeneratedUnit: 0, tfversions.InOwnFile: 1, tfversions.Directory: 2, tfversions.SharedModule: 3,
+}
+
+// loadTree reads the files in a tree, which may be nil.
+func (v *versionsFiles) loadTree(tree *buildtree.Tree) {
+	var dirs []string
+	for _, d := range cmp.Or(tree, &buildtree.Tree{}).All {
+		if slices.Contains(d.Files, tfversions.FileName) {
+			dirs = append(dirs, d.Path)
+		}
+	}
+	v.load(dirs...)
+}
+
+// remote tells the first reading of each directory what its remote modules require.
+func (co checkout) remote() config.RemoteFunc {
+	v := co.versions
+	return pin.Recorded(co.files(), co.dir, func(dir string, call config.RemoteCall) *tfversions.Record {
+		if v.book[dir] == nil && v.former != nil {
+			return v.former.RecordFor(dir, call)
+		}
+		return v.book[dir]
+	})
+}
+
+// roughBook returns the records before the directories have been read. A converted one lacks what only local modules require.
+func (v *versionsFiles) roughBook() tfversions.Book {
+	if v.former == nil {
+		return v.book
+	}
+	book := v.former.Book()
+	maps.Copy(book, v.book)
+	return book
+}
+
+// readVersionsFile returns nil if the file does not exist.
+func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFile {
+	text, err := textfile.Read(co.abs(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	f := &versionsFile{text: text, err: err}
+	if link, _ := os.Readlink(co.abs(name)); link != "" && path.Dir(name) != path.Dir(co.mirror.name) { // an upgrade would reach both
+		f.err = fmt.Errorf("%s: %w: it is a symbolic link, but each directory has its own versions. Replace it with a copy",
+			name, tfversions.ErrInvalid)
+	} else if err == nil {
+		f.file, f.err = tfversions.Parse(name, text, co.Lock.Request.Tool)
+	}
+	if f.isConflicted = errors.Is(f.err, tfversions.ErrConflict); f.isConflicted {
+		f.file, f.err = mergeVersionsFile(ctx, co, name, text)
+	}
+	return f
+}
+
+// mergeVersionsFile takes the sides from Git's index, which has followed any rename. Once the file is edited or staged, the
+// markers tell the sides.
+func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byte) (tfversions.File, error) {
+	conflict := git.FindConflict(text)
+	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}
+	if repo, _, _ := git.Find(co.Lock.Lockfile); repo != nil {
+		c := conflictedLock{co, repo.WorkTree(co.dir), name}
+		texts[0], _ = c.read(ctx, ":1")
+		ours, hasOurs := c.read(ctx, ":2")
+		theirs, hasTheirs := c.read(ctx, ":3")
+		if hasOurs && hasTheirs && c.isAsGitLeftIt(ctx, string(text), texts[0], ours, theirs) {
+			texts[1], texts[2] = ours, theirs
+		}
+	}
+	base, _ := tfversions.Parse(name, []byte(texts[0]), co.Lock.Request.Tool) // both sides may have added the file
+	ours, errOurs := tfversions.Parse(name, []byte(texts[1]), co.Lock.Request.Tool)
+	theirs, errTheirs := tfversions.Parse(name, []byte(texts[2]), co.Lock.Request.Tool)
+	if errOurs != nil || errTheirs != nil {
+		return nil, fmt.Errorf("%s:%d: %w; keep the versions that you want, and run this command again",
+			name, conflict.Line, tfversions.ErrConflict)
+	}
+	if ours["."] != nil && theirs["."] != nil && ours["."].ID != theirs["."].ID {
+		if text := onlySideWith(ctx, co, name); text != nil {
+			return tfversions.Parse(name, text, co.Lock.Request.Tool)
+		}
+	}
+	return tfversions.Merge(base, ours, theirs), nil
+}
+
+// onlySideWith returns the text of a file that only one side of the merge has, or nil. If that side has also deleted a directory, Git takes
+// the two for a rename, and brings in the other side's changes of the deleted one.
+func onlySideWith(ctx context.Context, co checkout, name string) []byte {
+	repo, _, _ := git.Find(co.Lock.Lockfile)
+	if repo == nil {
+		return nil
+	}
+	m, _ := repo.Offline().Merge(ctx, name, co.mirror.name) // without the sides, the markers decide
+	if m == nil {
+		return nil
+	}
+	var texts [][]byte
+	for _, commit := range []string{m.Ours, m.Theirs} {
+		side, _ := git.At(co.dir, commit)
+		side.IsOffline = true
+		if text, err := side.Read(ctx, name); err == nil {
+			texts = append(texts, text)
+		}
+	}
+	if len(texts) != 1 {
+		return nil
+	}
+	return texts[0]
+}

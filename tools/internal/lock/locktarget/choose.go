@@ -1,0 +1,158 @@
+package locktarget
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// command is the one that a choice is made for.
+type command int
+
+const (
+	lockCommand command = iota // edits only the lists that have versions already
+	syncCommand                // generates the rules
+)
+
+// choice is the versions of all consumers, and the mirror that holds them.
+type choice struct {
+	command command
+	plan    *pin.Plan
+	pin.Mirror
+	file     mirrorjson.File // with the lines of the mirror
+	manifest *fact.Request   // likewise
+	diff     string          // empty if mirror_json is up to date
+	placement
+	edits       []versionsEdit
+	outdated    []string        // the directories whose records fail a check
+	staleLocks  []*pin.Consumer // the directories whose lock files have to be rewritten
+	kept        []pin.StateProvider
+	adopted     []pin.StateProvider // from lock files, including those that have failed
+	unrequired  []pin.StateProvider // all entries of lock files that only a state may need
+	prunes      bool
+	isPartial   bool // something that may need an entry or a fact could not be read
+	writesLists bool // in BUILD files
+}
+
+// choose makes a choice, with the remote templates that it gives Terragrunt's stacks. It replaces g if it has to read the stacks again.
+func choose(ctx context.Context, g *gathered, catalog *pin.Catalog, cmd command) (choice, error) {
+	plan, err := settlePlan(ctx, g, catalog, followTemplates)
+	if err != nil {
+		return choice{}, err
+	}
+	c := newChoice(ctx, *g, plan, cmd)
+	warnings, err := catalog.CheckStacks(plan)
+	if g.writes { // a check of the merge commit would repeat it, even if the newer content was kept
+		warnings = append(warnings, plan.DivergedSources()...)
+	}
+	g.warnings = append(g.warnings, slices.DeleteFunc(warnings, func(w string) bool { return slices.Contains(g.warnings, w) })...)
+	return c, err
+}
+
+// predict returns what the lock target would choose from the stored files alone. It sends no request, and reads nothing again.
+func predict(ctx context.Context, g gathered) (choice, error) {
+	plan, err := settlePlan(ctx, &g, newCatalog(g), keepTemplates)
+	if err != nil {
+		return choice{}, err
+	}
+	return newChoice(ctx, g, plan, lockCommand), nil
+}
+
+// newChoice derives the mirror and the outdated lock files from a plan, and hands its versions to the workspace.
+func newChoice(ctx context.Context, g gathered, plan *pin.Plan, cmd command) choice {
+	c := choice{command: cmd, plan: plan, manifest: plan.Manifest, staleLocks: plan.LockFiles.StaleLocks()}
+	c.isPartial = g.rules.hasUnread || hasIncompleteConsumer(plan)
+	if w := g.rules.workspace; w != nil {
+		w.Adopt(plan)
+		c.writesLists = cmd == syncCommand || changesLists(plan, g.rules)
+	}
+	var retained map[string][]string
+	if c.writesLists {
+		retained = g.rules.workspace.Retained()
+	}
+	if cmd == syncCommand {
+		c.staleLocks = append(c.staleLocks, plan.LockFiles.SurplusLocks(retained)...)
+		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
+	}
+	if g.writes {
+		c.staleLocks = append(c.staleLocks, plan.LockFiles.SwitchedLocks()...)
+	}
+	stateful := statefulDirectories(g)
+	c.unrequired = plan.Retention.Unrequired(stateful)
+	if c.prunes = g.Prune && !c.lacksDirectories(); c.prunes {
+		c.staleLocks = append(c.staleLocks, plan.Retention.PrunedLocks(c.unrequired)...)
+		c.kept = slices.DeleteFunc(plan.Retention.StateProviders(stateful, nil), func(k pin.StateProvider) bool { return !c.mayRequire(k) })
+	} else {
+		if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
+			c.adopted = append(plan.Retention.Adopted(c.unrequired), plan.Retention.AdoptedByUnknown(g.rules.units.UnknownSources)...)
+		}
+		c.kept = plan.Retention.StateProviders(stateful, c.adopted)
+	}
+	o := pin.MirrorOptions{Kept: c.kept, Retained: retained, Unlocked: g.rules.units.Unlocked, KeepListed: !c.writesLists, Prune: c.prunes}
+	switch {
+	case !g.writes:
+		o.Unused = pin.KeepAll
+	case c.prunes, g.mirror.isConflicted:
+		o.Unused = pin.DropAll
+	}
+	c.Mirror, c.file = plan.Mirror(o), g.mirror.file
+	if !plan.HandWritten {
+		c.addFiles(ctx, g)
+	}
+	return c
+}
+
+// addFiles compares the mirror with the stored files. A sound lock in the former format stays as it is, unless the run writes.
+func (c *choice) addFiles(ctx context.Context, g gathered) {
+	if !g.writes && g.mirror.file.IsFormer() && !g.mirror.isConflicted && len(g.records.files) == 0 && c.plan.FitsFormerLock() {
+		c.Selections, c.Commits, c.Packages = c.plan.HandWrittenSelections(), nil, nil
+		return
+	}
+	c.file.Packages, c.file.Items = c.Packages, nil
+	c.manifest = withGathered(c.plan.Manifest, c.file, c.WantedBy)
+	c.diff = mirrorDiff(g.mirror, c.file)
+	c.placement = place(ctx, g, c.plan, c.Book)
+	c.edits = c.placement.edits(g)
+	converted := slices.Collect(maps.Keys(g.input.Now.Converted))
+	c.outdated = distinct(c.plan.OutdatedRecords(c.Book), c.duplicates, converted, goneWithSubmodules(g))
+}
+
+// mirrorDiff shows how the generated lines differ from the stored ones, whatever their layout. It is empty if they are the same.
+func mirrorDiff(stored mirrorFile, next mirrorjson.File) string {
+	old := stored.file.Format()
+	if stored.isConflicted {
+		old = stored.text
+	}
+	_, lines, _ := strings.Cut(string(diff.Diff(stored.name, old, "required by the configuration", next.Format())), "\n") // without "diff …"
+	return lines
+}
+
+// lacksDirectories reports whether any directory could not be read, or is not checked out.
+func (c choice) lacksDirectories() bool { return c.isPartial || len(c.plan.Absent) > 0 }
+
+// changesLists reports whether the lock target writes the lists in BUILD files. It leaves them alone unless a version changes.
+func changesLists(plan *pin.Plan, r rules) bool {
+	return plan.Upgrade.IsRequested() || len(r.resolved) > 0 || plan.Report.HasStaleLists()
+}
+
+// hasIncompleteConsumer reports whether a configuration that needs a generated mirror could not be read or locked in full.
+func hasIncompleteConsumer(plan *pin.Plan) bool {
+	return !plan.HandWritten && slices.ContainsFunc(plan.Consumers, func(c *pin.Consumer) bool {
+		if needsMirror := c.Gathered || plan.Now.Lists[c.Label].HasVersions(); !needsMirror || c.Config == nil {
+			return false
+		}
+		return plan.Versions.IsIncomplete(c)
+	})
+}
+
+// writesLock reports whether locking has to bring a consumer's lock file up to date.
+func (c choice) writesLock(consumer *pin.Consumer) bool {
+	return consumer.Lock.IsWritten || slices.Contains(c.staleLocks, consumer)
+}

@@ -1,0 +1,206 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/history"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// rules are the BUILD files of a checkout.
+type rules struct {
+	workspace *listing // nil if no BUILD file lists versions, or is going to
+	resolved  []string // files that had conflicts
+	hasUnread bool     // one of them, or a mirror_json file that is not ours, cannot be read
+	warnings  []string
+
+	tree  *buildtree.Tree // also without a workspace; nil if it was not walked
+	units tgunits.Units
+
+	unmanaged map[string]pin.Unmanaged // by directory; only for the lock target
+}
+
+// listing is BUILD files, with the rules of the optional targets in them.
+type listing struct {
+	*buildfiles.Workspace
+	buildfiles.Rules
+}
+
+var errUnpredictable = errors.New("--dry-run cannot read a BUILD file with a merge conflict. " +
+	"Keep either side, or run this command without --dry-run")
+
+// loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
+// o has the options of the command.
+func loadRules(ctx context.Context, co checkout, o buildfiles.Options) (rules, error) {
+	o.Dir = co.dir
+	o.Tool = co.Lock.Request.Tool
+	o.MirrorJSON = co.mirror.name
+	o.HasOtherMirrorJSON = len(co.Lock.Request.OtherMirrorJSON) > 0
+	o.Unabridged = co.Unabridged
+	o.IsToolLocal = co.Lock.Request.LocalTool != ""
+	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request, co.facts) })
+	var r rules
+	for {
+		w, err := buildfiles.Load(ctx, o)
+		if err != nil {
+			return r, err
+		}
+		written, err := co.optional.Open(ctx, w)
+		if err != nil {
+			return r, err
+		}
+		if o.IsCheck || len(w.Resolved) == 0 {
+			r.workspace = &listing{w, written}
+			r.tree = w.Tree
+			r.tree.SkipsOverride = co.skipsOverride(r.tree)
+			return r, nil
+		}
+		if co.DryRun {
+			return r, fmt.Errorf("%s: %w", w.Resolved[0].Path, errUnpredictable)
+		}
+		if err := w.Write(w.Resolved); err != nil {
+			return r, err
+		}
+		for _, change := range w.Resolved {
+			r.resolved = append(r.resolved, change.Path)
+		}
+	}
+}
+
+// forLocking returns the rules with the tree that the requirements read. The workspace keeps the tree that sync writes to.
+func (r rules) forLocking(required buildtree.Requirements) rules {
+	tree, warnings := r.tree.ForLocking(required)
+	r.tree = tree
+	r.warnings = slices.Concat(r.warnings, warnings)
+	return r
+}
+
+// built returns the providers that the workspace builds.
+func (r rules) built() config.BuiltProviders {
+	if r.workspace == nil {
+		return nil
+	}
+	return r.workspace.Tree.Built.Versions
+}
+
+// hides reports whether a sparse checkout, or a BUILD file that cannot be parsed, hides the rules for a path.
+func (r rules) hides(name string) bool {
+	return r.workspace != nil && r.workspace.Tree.IsUnreadable(name)
+}
+
+// gathered is all that a choice depends on, apart from the answers of registries.
+type gathered struct {
+	checkout
+	rules    rules
+	scope    scope
+	locks    lockFiles
+	records  records
+	input    pin.Input
+	warnings []string
+
+	mergedLocks []string // the .terraform.lock.hcl files whose conflict sync has resolved
+
+	again func() (gathered, error) // with the remote templates that rules.units has adopted
+}
+
+// movesSince returns a function that tells where roots and directories have gone since an inventory, or since the last run for nil.
+func movesSince(g gathered) func(inventory []byte) pin.Moves {
+	present := map[string]bool{}
+	for _, dir := range matchedUnits(g) {
+		present[dir] = true
+	}
+	for _, c := range g.scope.consumers {
+		present[c.Dir], present[c.LockDir()] = true, true
+	}
+	return func(earlier []byte) pin.Moves {
+		moves := pin.MovesBelow(g.Moves, present)
+		for _, move := range g.Moves {
+			moves[move.From] = move.To
+		}
+		moves.AddOtherNames(present)
+		if w := g.rules.workspace; w != nil {
+			maps.Copy(moves, w.MovesSince(earlier))
+		}
+		return moves
+	}
+}
+
+// gather finds what the consumers have had in the working tree, and on the sides of a merge.
+func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgrade) (g gathered, err error) {
+	co.movesSince = movesSince(gathered{checkout: co, rules: r, scope: s})
+	g = gathered{checkout: co, rules: r, scope: s, warnings: slices.Concat(r.warnings, s.warnings)}
+	request := co.Lock.Request
+	g.input = pin.Input{
+		Upgrade: upgrade, Dir: co.dir, Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "", Deleted: co.Deleted,
+		Units: r.units.Deployed, HasUnread: r.hasUnread, UnknownSources: r.units.UnknownSources,
+	}
+	if r.tree != nil && !g.input.HandWritten {
+		absent, warnings := inAbsentSubmodules(co, s.patterns)
+		maps.Copy(absent, r.tree.Absent)
+		g.input.Absent = absent
+		g.warnings = slices.Concat(g.warnings, warnings, sparseWarning(r.tree.Absent))
+	}
+
+	files := co.files()
+	files.Lists = map[string]pin.Lists{}
+	if r.workspace != nil {
+		files.Lists = r.workspace.Lists()
+	}
+	files.Moves = co.movesSince(nil)
+	files.HeadFacts = func() fact.Facts {
+		facts, _ := co.headFacts() // there may be no commit
+		return facts
+	}
+	if head, _ := git.At(co.dir, "HEAD"); head != nil {
+		head.IsOffline = true
+		files.ReadCommitted = history.FilesAt(ctx, head)
+	}
+	if g.locks, err = readLocks(ctx, co, s, files.Lists); err != nil {
+		return gathered{}, err
+	}
+	files.Locks = g.locks.versions
+	g.scope.consumers, g.scope.locks = pin.WithLocks(s.consumers, s.locks), nil
+	if err := g.addRecords(&files); err != nil {
+		return gathered{}, err
+	}
+	if commits := files.PlainCommits(request); len(commits) > 0 {
+		g.facts = commits.Over(g.facts)
+		files.Facts = g.facts
+		for key, decision := range g.record.inUse {
+			commits[key] = cmp.Or(commits[key], decision)
+		}
+		g.record.inUse = commits
+	}
+	g.input.OfAbsent = g.blocksOfAbsent(ctx)
+	g.input.Consumers, g.input.Now = g.scope.consumers, pin.NewState(files, pin.EntriesOf(request, g.facts))
+
+	if g.input.Merge, err = g.pastRecords(g.scope.consumers, files.Book).Merge(ctx); err != nil {
+		g.warnings = append(g.warnings, err.Error())
+	}
+	g.warnings = slices.Concat(g.warnings, g.locks.warnings(), overrideWarnings(g))
+	return g, history.CheckSigners(g.input.Merge, request)
+}
+
+// newCatalog returns one that knows the facts, and sends no request until it gets a Source.
+func newCatalog(g gathered) *pin.Catalog {
+	catalog := pin.NewCatalog(g.Lock.Request.Tool, g.facts)
+	catalog.Evidence = history.Evidence(g.input.Merge, g.facts)
+	catalog.Step, catalog.Texts = g.Lock.Step, g.texts
+	catalog.Committed = func() fact.Facts {
+		facts, _ := g.Lock.Committed() // verifying reports the error
+		return facts
+	}
+	return catalog
+}

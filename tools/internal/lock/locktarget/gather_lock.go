@@ -1,0 +1,126 @@
+package locktarget
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// gatherForLock reads the directories in the lock target's requirements, and the files that record their versions.
+func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, error) {
+	co, err := open(ctx, o.Options, o.MirrorJSON, writes)
+	if err != nil {
+		return gathered{}, err
+	}
+	required := parseRequirements(co, o.Requirements, o.Lock.DependencyLocks)
+	if o.MirrorJSON == "" {
+		for _, name := range required.lockFiles {
+			required.paths = append(required.paths, filepath.Dir(name))
+		}
+	}
+	co.versions.load(required.directories(co)...)
+	r, err := rulesForLock(ctx, co, required)
+	if err != nil {
+		return gathered{}, err
+	}
+	if r.workspace != nil {
+		if err := r.workspace.Read(ctx, co.remote()); err != nil {
+			return gathered{}, err
+		}
+	}
+	s, err := findScope(ctx, co, r, lockCommand, required)
+	if err != nil {
+		return gathered{}, err
+	}
+	switch merged, err := resolveLockFiles(ctx, co, slices.Concat(s.consumers, r.units.Broken)); {
+	case err != nil:
+		return gathered{}, err
+	case len(merged) > 0:
+		again, err := gatherForLock(ctx, o, writes)
+		again.rules.resolved = r.resolved // their lists have the versions of both sides, and no conflict anymore
+		return again, err
+	}
+	selectable := s.consumers
+	if o.isView {
+		selectable = slices.Concat(selectable, r.units.Broken)
+	}
+	if isFirst := o.templates == nil; isFirst { // the new commit of a nested stack may lack a unit that --root has named
+		if err := o.Upgrade.CheckPatterns(selectable); err != nil {
+			return gathered{}, err
+		}
+	}
+	g, err := gather(ctx, co, r, s, o.Upgrade)
+	g.again = func() (gathered, error) {
+		o.templates, o.texts = r.units.Templates, co.texts
+		return gatherForLock(ctx, o, writes)
+	}
+	return g, err
+}
+
+// rulesForLock returns the rules, which have a workspace if they list versions, or those of a requirement may.
+func rulesForLock(ctx context.Context, co checkout, required requirements) (r rules, err error) {
+	hasPatterns, relative := len(required.patterns) > 0, required.inWorkspace(co)
+	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
+		// The pins belong to the lock target that writes that file. The manifest lacks its entries if it has a conflict.
+		text, _ := mirrorjson.Read(co.abs(other))
+		r.hasUnread = git.FindConflict(text) != nil
+		if hasPatterns {
+			o := buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool, OnlyFor: &relative}
+			r.tree, err = buildtree.Load(ctx, o, &buildtree.Findings{})
+			if err != nil {
+				return r, err
+			}
+			r = r.forLocking(relative)
+		}
+		return r, nil
+	}
+	r, err = loadRules(ctx, co, buildfiles.Options{IsCheck: !co.writes, OnlyPins: true, OnlyFor: &relative})
+	switch {
+	case err != nil && hasPatterns, errors.Is(err, errUnpredictable):
+		return r, err
+	case err != nil:
+		return r.withProblems(co, []string{err.Error()}), nil
+	}
+	r = r.forLocking(relative)
+	co.versions.loadTree(r.tree)
+	w := r.workspace
+	written := w.Written()
+	r.unmanaged = written.Unmanaged
+	if hasPatterns { // a misspelled directive leaves nothing out
+		r.warnings = append(r.warnings, w.Errors...)
+	}
+	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
+		w.Warnings = nil // those of the walk are about targets, which only sync generates
+		if r.units, err = readUnits(ctx, co, r.tree, required, &w.Findings); err != nil {
+			return r, err
+		}
+		r.hasUnread = r.units.HasUnreadLocks
+		r.warnings = append(r.warnings, w.Warnings...)
+	}
+	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
+	if !written.HasVersions && len(r.built()) == 0 && !slices.ContainsFunc(required.paths, isHidden) {
+		r.workspace = nil
+		if !hasPatterns {
+			return r, nil
+		}
+	}
+	return r.withProblems(co, w.Problems), nil
+}
+
+// withProblems notes what could not be read of the BUILD files. Only a generated mirror is pruned.
+func (r rules) withProblems(co checkout, problems []string) rules {
+	if co.mirror.path == "" {
+		return r
+	}
+	for _, problem := range problems {
+		r.hasUnread = true
+		r.warnings = append(r.warnings, problem+"\n  Until this is fixed, its root modules are not upgraded and nothing is pruned")
+	}
+	return r
+}

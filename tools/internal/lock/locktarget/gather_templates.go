@@ -1,0 +1,49 @@
+package locktarget
+
+import (
+	"context"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/bazel"
+)
+
+// templateReader returns tgunits.Options.ReadTemplate.
+func (co checkout) templateReader(ctx context.Context) func(fact.Module, string) (*fact.Template, error) {
+	shelf := module.Shelf{Tool: co.Lock.Request.Tool, Facts: co.facts, Source: co.Lock.Source}
+	shelf.Cached = func(sha256 string) []string { return bazel.CachedArchives(co.Executable, co.dir, sha256) }
+	return func(call fact.Module, digest string) (*fact.Template, error) {
+		return co.texts.Read(ctx, shelf, call, digest)
+	}
+}
+
+// hasFetchedUnavailable reports whether an upgrade has downloaded a template that its locked package could not supply.
+func hasFetchedUnavailable(g gathered) bool {
+	return slices.ContainsFunc(g.rules.units.Unavailable, func(u tgunits.Unavailable) bool { return g.texts.Has(u.Digest) })
+}
+
+// unavailableTemplate returns the error of the first selected stack whose template could not be read, or nil.
+func unavailableTemplate(g gathered, plan *pin.Plan) error {
+	for _, u := range g.rules.units.Unavailable {
+		if plan.Upgrade.Selects(&pin.Consumer{Dir: u.Dir}) {
+			return u.Err
+		}
+	}
+	return nil
+}
+
+// unavailableRows returns a row for each package whose templates could not be read.
+func unavailableRows(g gathered) (rows []verifier.Row) {
+	isReported := map[string]bool{}
+	for _, u := range g.rules.units.Unavailable {
+		if !isReported[u.Source] {
+			isReported[u.Source] = true
+			rows = append(rows, verifier.FailedRow(module.Shown(u.Source), u.Err))
+		}
+	}
+	return rows
+}

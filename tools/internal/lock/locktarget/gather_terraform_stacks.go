@@ -1,0 +1,34 @@
+package locktarget
+
+import (
+	"fmt"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// stacksSuffix matches the end of a file name of Terraform Stacks. tfstack is the former name of tfcomponent.
+var stacksSuffix = lazyregexp.New(`\.tf(component|deploy|stack)\.(hcl|json)$`)
+
+// unlockedStacks warns of the Terraform Stacks under the patterns. The directives that it offers leave their local modules in the lock.
+func unlockedStacks(r rules, patterns buildtree.Patterns) []string {
+	if len(patterns) == 0 {
+		return nil
+	}
+	var dirs, directives []string
+	for _, d := range r.tree.All {
+		for _, name := range d.Files {
+			if suffix := stacksSuffix.FindString(name); suffix != "" && patterns.Match(d.Path) && !d.IsFixture() {
+				dirs = append(dirs, d.Path)
+				directives = append(directives, "# "+buildtree.Spell(buildtree.Exclude)+" **/*"+suffix)
+			}
+		}
+	}
+	if len(dirs) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("rules_tf_mirror does not read Terraform Stacks, so their providers and components are not locked: %s.\n"+
+		"  Run `terraform stacks` without with_mirror. To end this warning, add to the top-level BUILD file:\n    %s",
+		abridged(dirs), strings.Join(distinct(directives), "\n    "))}
+}

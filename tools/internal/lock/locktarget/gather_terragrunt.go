@@ -1,0 +1,85 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// readUnits reads the Terragrunt units under the directive or the patterns.
+func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
+	o := tgunits.Options{Book: co.versions.roughBook(), Remote: co.remote(), SkipsTests: mayIgnoreTests(co.Lock.Request)}
+	o.Templates, o.ReadTemplate = co.templates, co.templateReader(ctx)
+	if co.mirror.path != "" {
+		o.Patterns = required.patterns
+	}
+	return tgunits.Read(ctx, t, o, f)
+}
+
+// mayIgnoreTests reports whether a unit may run a Terraform that reads no test files. That of tf.local may, unless its version is stated.
+func mayIgnoreTests(request *fact.Request) bool {
+	local := fact.Tool{Name: string(request.Tool), Version: cmp.Or(request.ToolVersion, "< 1.6")}
+	return request.LocalTool != "" && predatesTests(local) || slices.ContainsFunc(request.Tools, predatesTests)
+}
+
+func predatesTests(tool fact.Tool) bool {
+	later, err := provider.ParseConstraint(tool.Version + ", >= 1.6")
+	return tool.Name == string(provider.Terraform) && err == nil && !later.Satisfiable()
+}
+
+// markUnitLocks notes which lock files of units lock_files completes. It creates none. Without a pattern a check does not ask for that,
+// because earlier revisions did not write them.
+func markUnitLocks(co checkout, locks locksOf, units []*pin.Consumer, modules map[string]*pin.Consumer, required requirements) {
+	for _, c := range units {
+		isAsked := required.lockPatterns.Match(c.LockDir()) && c.IsMatched || co.writes && len(required.lockFiles) > 0
+		locks[c].IsWritten = isAsked && len(c.Config.Locked) > 0 && !locks[c].IsIgnored
+		if own := modules[c.LockDir()]; own != nil {
+			locks[c].IsWritten = locks[c].IsWritten || locks[own].IsWritten
+			locks[own].IsWritten = locks[own].IsWritten || locks[c].IsWritten && c.IsMatched
+		}
+	}
+}
+
+// unreachedUnits warns an upgrade by a target without requirements, which is what sync leaves in a workspace of units alone.
+func unreachedUnits(ctx context.Context, g gathered) []string {
+	name := g.Lock.Request.MirrorJSON
+	if g.mirror.path != "" || name == "" || !g.input.Upgrade.IsRequested() {
+		return nil
+	}
+	text, _ := mirrorjson.Read(g.abs(name)) // the extension has reported an invalid file
+	file, _ := mirrorjson.Parse(text)
+	if !file.IsGenerated() || !hasUnits(ctx, g.checkout) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this target has no mirror_json, so it upgrades no %s of a Terragrunt unit. To change that, give it:\n"+
+		"    mirror_json = %q,\n    requirements = [\"...\"],", lockFile, name)}
+}
+
+// withUnitEntries adds the directories of units to the holders of retained entries.
+func withUnitEntries(ofRoots map[string][]string, plan *pin.Plan) map[string][]string {
+	all := map[string][]string{}
+	maps.Copy(all, ofRoots)
+	for _, c := range plan.Consumers {
+		if c.IsUnit() {
+			for _, entry := range plan.LockFiles.UnitEntries(c) {
+				all[entry] = append(all[entry], c.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// hasUnits reports whether a workspace has Terragrunt units.
+func hasUnits(ctx context.Context, co checkout) bool {
+	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+	return err == nil && tgunits.Exist(tree)
+}

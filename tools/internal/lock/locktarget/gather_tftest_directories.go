@@ -1,0 +1,58 @@
+package locktarget
+
+import (
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// readTestDirectories returns a consumer for each directory, such as net/tests/unit, whose tests call a remote module, and that the tool
+// reads only with -test-directory. It is not part of the module under test, whose plain init knows nothing of it: its constraints must not
+// move a deployed version, and `init -lockfile=readonly` would reject its providers in the module's lock file.
+func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (consumers []*pin.Consumer) {
+	if co.mirror.path == "" || len(matched) == 0 {
+		return nil
+	}
+	var jobs []config.Job
+	for _, d := range r.tree.All {
+		tested := moduleUnderTest(r.tree, d)
+		if tested == nil || !slices.Contains(matched, tested) {
+			continue
+		}
+		jobs = append(jobs, config.Job{Dir: co.abs(d.Path), Options: config.Options{
+			Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), TestsOf: co.abs(tested.Path),
+			Remote: co.remote(), Built: r.built(), Install: config.InstallNothing,
+		}})
+	}
+	for i, read := range config.ReadAll(jobs) {
+		if len(read.Calls) == 0 {
+			continue
+		}
+		dir := co.relative(jobs[i].Dir)
+		isIgnored := r.tree.IsIgnored(path.Join(dir, lockFile))
+		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored}
+		consumers = append(consumers, pin.NewDirectory(dir, read, pin.Rule{}, r.scopeOf(co, dir, "", read, byPattern), lock))
+	}
+	return consumers
+}
+
+// moduleUnderTest returns the nearest module above a directory that has tests and no configuration. It returns nil for any other
+// directory, and for a module's default test directory, which is read with the module.
+func moduleUnderTest(tree *buildtree.Tree, d *buildtree.Directory) *buildtree.Directory {
+	if !d.HasTestFiles || len(d.Configuration) > 0 || d.IsFixture() {
+		return nil
+	}
+	for dir := d.Path; dir != "."; {
+		dir = path.Dir(dir)
+		if above := tree.Dirs[dir]; len(above.Configuration) > 0 {
+			if d.Path == path.Join(dir, "tests") {
+				return nil
+			}
+			return above
+		}
+	}
+	return nil
+}

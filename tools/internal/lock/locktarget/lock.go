@@ -1,0 +1,228 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/outdated"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+)
+
+// LockOptions say what the lock target does.
+type LockOptions struct {
+	Options
+	MirrorJSON      string   // path of the file to gather into; empty if the entries are hand-written
+	Requirements    []string // paths of the root modules to gather, or patterns
+	Upgrade         pin.Upgrade
+	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
+
+	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
+	isView bool
+
+	listsReleases bool // in a view; that reads every version file
+}
+
+// Lock verifies the chosen versions and updates the files that record versions, or compares them. Of BUILD files it edits
+// only the lists that have versions already.
+func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*LockReport, error) {
+	o.optional = optional
+	writes := o.Lock.Mode == verifier.Write
+	release, err := o.reserve(ctx, o.MirrorJSON, writes)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	g, err := gatherForLock(ctx, o, writes)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkReadsSomething(ctx, g); err != nil {
+		return nil, err
+	}
+	catalog := o.newCatalog(g)
+
+	// 1. Choose.
+	asked, err := o.chooseAsAsked(ctx, &g, catalog)
+	if err != nil {
+		return nil, err
+	}
+
+	// 2. Verify, and choose again without what has failed.
+	var v verifier.Verifier
+	defer v.Close()
+	result, err := verifyForLock(ctx, &g, &v, catalog, asked)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := checkWritable(ctx, g, result.final); err != nil {
+		return nil, err
+	}
+
+	// 3. Compare. A check and a dry run end here.
+	report, err := o.compareForLock(ctx, g, catalog, result)
+	if err != nil {
+		return nil, err
+	}
+	if !writes || o.DryRun {
+		if err := report.compareWithBase(ctx, o, g, result.final); err != nil {
+			report.Notes = append(report.Notes, report.describeSkipped(err))
+		}
+		return report, context.Cause(ctx)
+	}
+
+	// 4. Write.
+	warnings, err := write(ctx, g, result.final, result.verified, result.lists)
+	report.Warnings = append(report.Warnings, warnings...)
+	return report, err
+}
+
+// newCatalog returns the catalog through which the lock target asks registries and Git servers.
+func (o LockOptions) newCatalog(g gathered) *pin.Catalog {
+	catalog := newCatalog(g)
+	catalog.OnlyDeclared = g.input.HandWritten
+	catalog.Source = o.Lock.Source
+	return catalog
+}
+
+// proposal is a choice that has yet to be verified.
+type proposal struct {
+	choice
+	warnings []string
+}
+
+// chooseAsAsked makes the first choice of a run. It fails before any verification if the flags or exclude_versions cannot be obeyed.
+func (o LockOptions) chooseAsAsked(ctx context.Context, g *gathered, catalog *pin.Catalog) (proposal, error) {
+	c, warnings, err := chooseForLock(ctx, g, catalog)
+	if err != nil {
+		return proposal{}, err
+	}
+	return proposal{c, warnings}, cmp.Or(o.checkNamedProviders(c), c.plan.Checks.CheckExcluded())
+}
+
+// lockResult is what choosing and verifying have come to. The later steps change no version.
+type lockResult struct {
+	asked    choice
+	final    choice // asked, without the upgrades that are held back
+	verified *verifier.Report
+	warnings []string           // about the final choice
+	left     []pin.Hold         // what a promotion has not taken
+	lists    []buildtree.Change // the edits of the versions in BUILD files
+}
+
+// verifyForLock verifies a proposal. It fails if the choice that remains is invalid, or gives a promoted directory an untested version.
+func verifyForLock(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin.Catalog, asked proposal) (lockResult, error) {
+	verified, final, err := settle(ctx, g, v, catalog, asked.choice)
+	if err != nil {
+		return lockResult{}, err
+	}
+	verified.Rows = append(verified.Rows, unavailableRows(*g)...)
+	if err := checkListed(final.plan, false); err != nil {
+		return lockResult{}, err
+	}
+	left, err := final.plan.CheckPromotion()
+	if err != nil {
+		return lockResult{}, err
+	}
+	result := lockResult{asked: asked.choice, final: final, verified: verified, warnings: asked.warnings, left: left}
+	if final.plan != asked.plan { // an upgrade was held back, and the warnings must describe what is written
+		if warnings, err := final.review(catalog); err == nil { // otherwise the report says why the request is not fulfilled
+			result.warnings = warnings
+		}
+	}
+	if final.writesLists {
+		result.lists = g.rules.workspace.Repin()
+	}
+	return result, nil
+}
+
+// matchedErrors returns why directories under a pattern cannot be read. The others are locked all the same.
+func matchedErrors(plan *pin.Plan) (messages []string) {
+	for _, c := range plan.Consumers {
+		if c.Directory().IsMatched {
+			messages = append(messages, c.Config.Errors...)
+		}
+	}
+	return distinct(messages)
+}
+
+// Outdated compares the locked versions with the published ones. It writes nothing.
+func Outdated(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*outdated.Report, error) {
+	o.optional = optional
+	g, err := gatherForLock(ctx, o, false)
+	if err != nil {
+		return nil, err
+	}
+	c, warnings, err := chooseForLock(ctx, &g, newCatalog(g))
+	if err != nil {
+		return nil, err
+	}
+	o.Lock.Step("listing versions")
+	report, err := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
+	if err != nil {
+		return nil, err
+	}
+	report.Warnings = distinct(g.warnings, warnings, matchedErrors(c.plan), omittedUnits(g, c.plan), report.Warnings,
+		o.Lock.Source.Warnings())
+	return report, context.Cause(ctx)
+}
+
+// chooseForLock chooses versions. It fails if a listed configuration is invalid, or an upgrade cannot be done as asked.
+func chooseForLock(ctx context.Context, g *gathered, catalog *pin.Catalog) (c choice, warnings []string, err error) {
+	if c, err = choose(ctx, g, catalog, lockCommand); err != nil {
+		return c, nil, err
+	}
+	if err := checkListed(c.plan, c.plan.Upgrade.All); err != nil {
+		return c, nil, err
+	}
+	if err := c.plan.Checks.CheckMoves(); err != nil {
+		return c, nil, err
+	}
+	warnings, err = c.review(catalog)
+	if errors.Is(err, pin.ErrProviderConflict) {
+		err = errors.New(strings.Join(append([]string{err.Error()}, cappingAdvice(c.plan)...), "\n"))
+	}
+	return c, warnings, err
+}
+
+// review returns the warnings about a choice. It fails if an upgrade cannot be done as asked.
+func (c choice) review(catalog *pin.Catalog) (warnings []string, err error) {
+	for _, consumer := range c.plan.Consumers {
+		if !consumer.Directory().Gathered || c.plan.HandWritten {
+			continue
+		}
+		warnings = append(warnings, consumer.Config.Warnings...)
+		// The error names the call, and a directive the directory.
+		if consumer.Directory().IsMatched && catalog.FailedModule(c.plan, consumer) != nil {
+			continue
+		}
+		for _, call := range unknownModules(consumer.Config) {
+			warnings = append(warnings,
+				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
+		}
+	}
+	behind, err := c.plan.Checks.CheckUpgrade()
+	return slices.Concat(warnings, unknownVersions(c.plan), behind, c.plan.Checks.UnselectedCallers(), overrulingSourceLocks(c.plan)), err
+}
+
+// checkListed fails if a configuration that the lock target lists is invalid. mayHoldBack excepts those that were valid before the run.
+func checkListed(plan *pin.Plan, mayHoldBack bool) error {
+	var problems []string
+	for _, c := range plan.Consumers {
+		isListed := c.Directory().Gathered && !c.Directory().IsMatched && !plan.HandWritten
+		if isListed && (!mayHoldBack || !c.IsContradicted()) {
+			problems = append(problems, c.Config.Errors...)
+		}
+	}
+	if len(problems) > 0 {
+		return errors.New(strings.Join(append(distinct(problems), cappingAdvice(plan)...), "\n"))
+	}
+	return nil
+}

@@ -1,0 +1,43 @@
+package locktarget
+
+import (
+	"context"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+)
+
+// PrepareLockfile gives Bazel a lockfile to start from: it completes one that was cut off, and merges the other side of a conflict.
+// It selects and verifies nothing, so Lock must follow.
+func PrepareLockfile(ctx context.Context, o Options) (warnings []string, err error) {
+	release, err := o.reserve(ctx, "", true)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	if isRepaired, err := lockfile.Repair(ctx, o.Executable, o.Lock.Lockfile); err != nil {
+		return nil, err
+	} else if isRepaired {
+		o.Lock.Notice("repaired MODULE.bazel.lock, which was cut off")
+	}
+	if !lockfile.HasTheirSide(ctx, o.Lock.Lockfile) {
+		return nil, nil
+	}
+	file, err := lockfile.ReadBazel(o.Lock.Lockfile)
+	if err != nil {
+		return nil, err
+	}
+	merged, unmerged, err := file.MergeOthers(ctx, o.Lock.Extension, lockfile.FirstStep)
+	if err != nil {
+		return nil, err
+	}
+	if err := file.Replace(merged); err != nil {
+		return nil, err
+	}
+	if merged != file {
+		o.Lock.Notice("wrote MODULE.bazel.lock with the entries of both sides")
+	}
+	if len(unmerged) > 0 {
+		warnings = append(warnings, lockfile.UnmergedWarning(unmerged))
+	}
+	return warnings, nil
+}

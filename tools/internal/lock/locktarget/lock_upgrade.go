@@ -1,0 +1,230 @@
+package locktarget
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/typo"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// ParseUpgrades reads the values of --upgrade, --root and --like. Each upgrade is "all", or a tool, a module or a provider with an
+// optional ":VERSION", or ":COMMIT" for a Git branch. Patterns are relative to the working directory.
+func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
+	o.Upgrade.Sources = map[string]string{}
+	top := fsutil.Canonical(filepath.Dir(o.Lock.Lockfile))
+	dir, err := filepath.Rel(top, fsutil.Canonical("."))
+	if err != nil || !filepath.IsLocal(dir) {
+		dir = "."
+	}
+	var patterns []string
+	for _, pattern := range slices.Concat(roots, like) {
+		rest := strings.TrimPrefix(pattern, "-")
+		pattern = strings.TrimSuffix(pattern, rest) + strings.TrimLeft(rest, "@") // as in @//db:prod
+		patterns = append(patterns, bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)))
+	}
+	o.Upgrade.Roots, o.Upgrade.Like = slices.Clip(patterns[:len(roots)]), patterns[len(roots):]
+	for _, text := range upgrades {
+		if err := o.addUpgrade(text); err != nil {
+			return fmt.Errorf("--upgrade=%s: %w", module.Shown(text), err)
+		}
+	}
+	return nil
+}
+
+func (o *LockOptions) addUpgrade(text string) error {
+	isScoped := len(o.Upgrade.Roots) > 0
+	if text == "all" {
+		o.Upgrade.All = true
+		return nil
+	}
+	name, version, err := splitUpgrade(text, o.Lock.Request)
+	if err != nil {
+		return err
+	}
+	if name == "opentofu" && o.Lock.Request.Tool == provider.OpenTofu {
+		name = string(provider.OpenTofu)
+	}
+	isTool := slices.ContainsFunc(o.Lock.Request.Tools, func(t fact.Tool) bool { return t.Name == name })
+	source := moduleSource(name, o.Lock.Request)
+	parsed, _ := module.ParseSource(source, o.Lock.Request.Tool) // zero for a provider
+	switch {
+	case isScoped && isTool && name == string(o.Lock.Request.Tool):
+		return errors.New("--root cannot select its version. To upgrade only some directories, " +
+			"add the release to other_versions of tf.download, name it in their version file, then run: " + hub.LockCommand())
+	case isScoped && isTool:
+		return errors.New("all root modules share it, so omit --root")
+	case isScoped && !fact.IsRegistryModule(source) && !parsed.MayBeBranch():
+		return pin.ErrSharedContent
+	case isTool:
+		source = name
+	case source != "":
+		if !isScoped && version == "" {
+			o.named = append(o.named, pin.Requirement{Kind: pin.Module, Source: source})
+		}
+	default:
+		a, err := providerNamed(name, o.Lock.Request)
+		if err != nil {
+			return err
+		}
+		source = a.String()
+		if !isScoped {
+			o.named = append(o.named, pin.Requirement{Kind: pin.Provider, Source: source})
+		}
+	}
+	if excluded, _ := o.Lock.Request.Exclusions(); excluded.Has(source, version) { // NewPlan reports an invalid one
+		return errors.New("exclude_versions of tf.download in MODULE.bazel has this release. Name another one. " +
+			"Or remove it there, which lets every directory upgrade to it")
+	}
+	if other, isNamed := o.Upgrade.Sources[source]; isNamed && other != version {
+		return errors.New("another --upgrade names the same source")
+	}
+	o.Upgrade.Sources[source] = version
+	return nil
+}
+
+// checkNamedProviders fails if --upgrade names a provider that nothing requires, and proposes providers and modules of a similar name.
+func (o LockOptions) checkNamedProviders(c choice) error {
+	tool := o.Lock.Request.Tool
+	mirrored := providerVersions(pin.EntriesOf(c.manifest, nil))
+	for _, r := range o.named {
+		if r.Kind != pin.Provider || mirrored[r.Source] != nil || c.plan.Verifying.HasFailure(r.Source) {
+			continue
+		}
+		text := "nothing requires the provider " + pin.Short(r.Source, tool) +
+			".\n--upgrade takes the source of a provider or module, as --tree shows it."
+		for _, source := range slices.Sorted(maps.Keys(mirrored)) {
+			if typo.Resembles(path.Base(r.Source), path.Base(source)) {
+				text += "\nDid you mean --upgrade=" + pin.Short(source, tool)
+			}
+		}
+		for _, source := range modulesNamed(path.Base(r.Source), pin.EntriesOf(c.manifest, nil)) {
+			text += "\nDid you mean --upgrade=" + pin.Short(source, tool)
+		}
+		return errors.New(text)
+	}
+	return nil
+}
+
+// modulesNamed returns the registry modules with a name, such as terraform-aws-modules/vpc/aws for "vpc".
+func modulesNamed(name string, entries []pin.Entry) (sources []string) {
+	for _, e := range entries {
+		if e.Kind == pin.Module && fact.IsRegistryModule(e.Source) && path.Base(path.Dir(e.Source)) == name {
+			sources = append(sources, e.Source)
+		}
+	}
+	return distinct(sources)
+}
+
+// unknownModules returns an error message for each module that --upgrade names and nothing calls. Only verifying finds the nested calls
+// of hand-written entries.
+func (o LockOptions) unknownModules(rows []verifier.Row) (problems []string) {
+	for _, r := range o.named {
+		isCalled := slices.ContainsFunc(rows, func(row verifier.Row) bool { return row.Source == module.Shown(r.Source) })
+		if r.Kind == pin.Module && !isCalled && o.Lock.Request.HasFacts {
+			problems = append(problems, fmt.Sprintf("--upgrade=%s: no module has this source", module.Shown(r.Source)))
+		}
+	}
+	return problems
+}
+
+// providerNamed returns the provider that --upgrade names. A type alone stands for hashicorp/TYPE only if the workspace has that, or no
+// other provider of the type.
+func providerNamed(name string, request *fact.Request) (provider.Address, error) {
+	implied, err := provider.ParseAddress(name, request.Tool)
+	if err != nil || strings.Contains(name, "/") {
+		return implied, err
+	}
+	var namesakes []provider.Address
+	var flags []string
+	for _, entry := range request.Providers {
+		a, err := provider.ParseAddress(entry.Source, request.Tool)
+		if err == nil && a.Type == implied.Type && !slices.Contains(namesakes, a) {
+			namesakes = append(namesakes, a)
+			flags = append(flags, "--upgrade="+a.Short(request.Tool))
+		}
+	}
+	switch {
+	case len(namesakes) == 0, slices.Contains(namesakes, implied):
+		return implied, nil
+	case len(namesakes) > 1:
+		return implied, fmt.Errorf("the repository has several providers of that type. Pass %s", strings.Join(flags, " or "))
+	}
+	return namesakes[0], nil
+}
+
+// otherSpelling matches SOURCE@VERSION, as npm and Go have it, and pip's SOURCE==VERSION.
+var otherSpelling = lazyregexp.New(`^([\w./-]+)(?:@|==?)(?:(v?\d[\w.+-]*)|latest|[~<>^][^/]*)$`)
+
+// commaList matches several sources in one flag, such as aws,random.
+var commaList = lazyregexp.New(`^[\w./-]+(,[\w./-]+)+$`)
+
+// splitUpgrade splits SOURCE:VERSION. The colons of a URL separate nothing.
+func splitUpgrade(text string, request *fact.Request) (name, version string, err error) {
+	if parts := otherSpelling.FindStringSubmatch(text); parts != nil {
+		return "", "", fmt.Errorf("write --upgrade=%s:%s for that version, or --upgrade=%[1]s for the newest allowed one",
+			parts[1], cmp.Or(parts[2], "VERSION"))
+	}
+	if commaList.MatchString(text) {
+		return "", "", fmt.Errorf("repeat the flag: --upgrade=%s", strings.ReplaceAll(text, ",", " --upgrade="))
+	}
+	name, version = config.SplitEntry(text)
+	mayBeCommit := module.IsCommit(version) || name != text && strings.Contains(name, "ref=") // unlike the path in git@HOST:REPOSITORY
+	if source, _ := module.ParseSource(name, request.Tool); mayBeCommit && source.IsGit() {
+		return name, strings.ToLower(version), checkCommit(source, version)
+	}
+	if name == text || !fact.IsRegistryModule(moduleSource(text, request)) {
+		return text, "", nil
+	}
+	v, err := provider.ParseVersion(strings.TrimPrefix(version, "v"))
+	if err != nil || v.IsUnspecified() {
+		return "", "", fmt.Errorf("expected an exact version, as in %s:1.2.3", module.Shown(name))
+	}
+	return name, v.String(), nil
+}
+
+// checkCommit fails unless SOURCE:COMMIT may name a commit of a branch.
+func checkCommit(source module.Source, commit string) error {
+	switch {
+	case !source.MayBeBranch():
+		return pin.ErrNoBranch
+	case !module.IsCommit(commit):
+		return errors.New("expected a commit ID of at least 7 hexadecimal digits after the colon")
+	}
+	return nil
+}
+
+// moduleSource returns the source of a remote module that --upgrade names, empty if that is none. Three names with
+// slashes may be those of a provider or a module, if the first can be a host.
+func moduleSource(text string, request *fact.Request) string {
+	source, err := module.ParseSource(text, request.Tool)
+	if err != nil {
+		return ""
+	}
+	isWanted := func(m fact.Module) bool {
+		wanted, err := module.ParseSource(m.Source, request.Tool)
+		return err == nil && wanted.Package == source.Package
+	}
+	first, _, _ := strings.Cut(text, "/")
+	mayBeHost := strings.ContainsAny(first, ".:") || first == "localhost"
+	if _, err := provider.ParseAddress(text, request.Tool); err == nil && (mayBeHost || !source.IsRegistry()) &&
+		!slices.ContainsFunc(request.Modules, isWanted) {
+		return ""
+	}
+	return source.Package
+}

@@ -1,0 +1,208 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// Alternative is a first version of some directories, for which the user may have expected another. From then on the directories keep
+// their version, so only one lock reports it.
+type Alternative struct {
+	Surprise
+	Dirs []string
+}
+
+// Surprise is what the directories of an Alternative have in common.
+type Surprise struct {
+	Reason          Reason
+	Source, Version string
+	Other           string // the version to offer; empty for the newest allowed
+	Locked          string // for OthersAreLocked: the versions that fit, with their directories
+	HasTemplates    bool   // for RefIsLocked: a stack generates the directories from remote templates
+}
+
+// Reason says why a version may surprise.
+type Reason int
+
+// The values of Reason.
+const (
+	FromUntrackedFile      Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
+	OtherIsInstalled                         // the directory has run with another version of a module so far
+	OtherCommitIsInstalled                   // likewise for a Git branch
+	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
+	RefIsLocked                              // a new caller of a branch gets the shared commit, where plain Terraform gets the latest
+	WasLockedBefore                          // a requirement has returned with its version, which may be old
+	OtherCommitIsInHead                      // a directory has tried another ref for a while, and has returned to its branch's tip
+)
+
+// addition is a version that a directory has not had before.
+type addition struct{ root, source, version string }
+
+func additionOf(c *pin.Consumer, use pin.Use) addition {
+	return addition{c.Name(), use.Source, use.Version}
+}
+
+// alternatives looks at the versions that a lock adds to directories. Sync reports those of targets, as pin.FirstPin.
+func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
+	if plan.HandWritten {
+		return nil
+	}
+	rules := map[addition]resolution.Rule{}
+	unversioned := map[string][]resolution.Change{} // by root
+	for _, c := range pending {
+		if c.New != "" && c.Rule == resolution.BySource {
+			unversioned[c.Root] = append(unversioned[c.Root], c)
+		}
+		if c.Action == resolution.Added && c.Rule != resolution.ByUpgrade {
+			rules[addition{c.Root, c.Source, c.New}] = c.Rule
+		}
+	}
+	stateful := statefulDirectories(g)
+	deployed := slices.DeleteFunc(slices.Clone(plan.Consumers), func(consumer *pin.Consumer) bool {
+		isLibrary := consumer.IsMatched && !stateful[consumer.LockDir()]
+		return isLibrary || consumer.HasRule()
+	})
+	locked := earlierUsers(plan, deployed, rules)
+	for _, consumer := range deployed {
+		installed := installedModulesOf(g.checkout, consumer)
+		for _, c := range unversioned[consumer.Name()] {
+			s := surpriseOfReturn(plan, consumer, c)
+			if s.Reason == 0 && c.Action == resolution.Added {
+				if commit := installed.commitOf(ctx, c.Source); commit != "" && commit != c.New {
+					s.Reason, s.Other = OtherCommitIsInstalled, commit
+				} else if mayLag(g, plan, consumer, c, pending) {
+					s.Reason, s.HasTemplates = RefIsLocked, len(consumer.TemplateCalls()) > 0
+				}
+			}
+			for _, offered := range consumersToOffer(plan, consumer, s) {
+				all = withDirectory(all, s, offered.LockDir())
+			}
+		}
+		for _, use := range plan.Versions[consumer] {
+			rule, isAdded := rules[additionOf(consumer, use)]
+			if isExact := strings.TrimLeft(use.Joint().Constraint, "= ") == use.Version; !isAdded || isExact {
+				continue
+			}
+			s := surpriseOf(consumer, use, rule, installed.versionOf(use), locked[use.Source])
+			if s.Reason != 0 {
+				all = withDirectory(all, s, consumer.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// consumersToOffer returns the consumers that are offered another commit, after a surprise for one consumer.
+func consumersToOffer(plan *pin.Plan, c *pin.Consumer, s Surprise) []*pin.Consumer {
+	if s.Reason == 0 {
+		return nil
+	}
+	switch stack := plan.LockedStackOf(c, s.Source); {
+	case stack == nil:
+		return []*pin.Consumer{c}
+	case s.Reason == OtherCommitIsInHead: // the trial of one unit has moved them all
+		return stack
+	}
+	return nil // a new unit is no reason to move those that are deployed
+}
+
+// mayLag reports whether an added call gets the commit that a branch has had for other directories. It is false for a renamed directory.
+func mayLag(g gathered, plan *pin.Plan, consumer *pin.Consumer, added resolution.Change, pending []resolution.Change) bool {
+	source, _ := module.ParseSource(added.Source, plan.Now.Tool) // it has been locked
+	isLocked := g.facts[fact.ModulePackageKey(module.AtCommit(added.Source, added.New))] != nil ||
+		g.facts.Decision(fact.ModulePackageKey(added.Source)) == added.New
+	isRemoval := func(c resolution.Change) bool { return c.Action == resolution.Removed && c.Source == added.Source }
+	isUpgraded := plan.Upgrade.IsRequested()
+	if len(consumer.TemplateCalls()) > 0 { // the stack may have run the tip, so an upgrade of something else must not hide the risk
+		isUpgraded = plan.Upgrade.Selects(consumer) && (plan.Upgrade.All || plan.Verifying.IsNamed(added.Source))
+	}
+	isCurrent := isUpgraded || plan.Verifying.IsTip(added.Source, added.New)
+	return source.LooksLikeBranch() && isLocked && !slices.ContainsFunc(pending, isRemoval) && !isCurrent
+}
+
+// surpriseOf returns one without a Reason if the version needs no explanation.
+func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed string, locked users) Surprise {
+	s := Surprise{Source: use.Source, Version: use.Version}
+	others := locked.allowedBesides(use)
+	switch {
+	case use.FixedBy != nil: // no command moves it
+	case rule == resolution.ByLockFile && c.Lock.IsUntracked && len(c.Config.Locked) > 0: // otherwise the file is that of a unit's source
+		s.Reason = FromUntrackedFile
+	case rule == resolution.ByLockFile && c.Unit != nil && len(c.Unit.Leftover) > 0:
+		s.Reason = FromUntrackedFile
+	case rule == resolution.ByLockFile: // as with plain Terraform
+	case rule == resolution.ByPin && use.IsRecalled:
+		s.Reason = WasLockedBefore
+	case installed != "" && installed != use.Version:
+		s.Reason = OtherIsInstalled
+		s.Other = installed
+	case len(others) > 0:
+		s.Reason = OthersAreLocked
+		s.Other = use.Joint().Newest(others)
+		s.Locked = locked.describe(append([]string{use.Version}, others...))
+	}
+	return s
+}
+
+// users has the directories of each version of one source.
+type users map[string][]string
+
+// earlierUsers returns the versions that were in use before the run by source, with the directories that had them and keep them.
+func earlierUsers(plan *pin.Plan, consumers []*pin.Consumer, added map[addition]resolution.Rule) map[string]users {
+	all := map[string]users{}
+	add := func(source, version string, dirs ...string) {
+		if all[source] == nil {
+			all[source] = users{}
+		}
+		all[source][version] = append(all[source][version], dirs...)
+	}
+	for _, e := range plan.HandWrittenEntries() {
+		add(e.Source, e.Version)
+	}
+	for _, c := range consumers {
+		for _, use := range plan.Versions[c] {
+			if use.Version == use.Old && added[additionOf(c, use)] == "" {
+				add(use.Source, use.Version, c.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// allowedBesides returns the versions that a use could have instead of its own.
+func (u users) allowedBesides(use pin.Use) (allowed []string) {
+	for _, version := range slices.Sorted(maps.Keys(u)) {
+		if version != use.Version && use.Joint().Allows(version) {
+			allowed = append(allowed, version)
+		}
+	}
+	return allowed
+}
+
+// describe returns a text such as "1.0.0 (prod), 1.1.0 (dev, qa)".
+func (u users) describe(versions []string) string {
+	var texts []string
+	for _, version := range versions {
+		texts = append(texts, version+" ("+cmp.Or(abridged(u[version]), "the mirror")+")")
+	}
+	return strings.Join(texts, ", ")
+}
+
+func withDirectory(all []Alternative, s Surprise, dir string) []Alternative {
+	i := slices.IndexFunc(all, func(a Alternative) bool { return a.Surprise == s })
+	if i < 0 {
+		return append(all, Alternative{s, []string{dir}})
+	}
+	if !slices.Contains(all[i].Dirs, dir) {
+		all[i].Dirs = append(all[i].Dirs, dir)
+	}
+	return all
+}

@@ -1,0 +1,112 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// compareWithBase reads the base's own files, and adds the directories that change their version of Terraform. The error says why the two
+// were not compared, although they may differ.
+func (r *LockReport) compareWithBase(ctx context.Context, o LockOptions, g gathered, c choice) error {
+	if len(r.base.Facts) == 0 || !r.base.MirrorJSON.IsGenerated() && c.plan.HandWritten || !hasSeveralReleases(g, r.base.Facts) {
+		return nil
+	}
+	if maps.EqualFunc(r.base.Facts, g.facts, fact.Same) && !hasSelectingEdit(ctx, g) {
+		return nil
+	}
+	r.LacksReleases = true // until the comparison has succeeded
+	settings := readModuleFile(g.abs("MODULE.bazel"), r.base.Tool)
+	switch {
+	case !settings.hasReleasesOf(g.Lock.Request):
+		r.Notes = append(r.Notes, fmt.Sprintf("To see which directories change their version of %s, "+
+			"write version and other_versions as plain strings, in one tf.download of MODULE.bazel.", r.base.Tool))
+		return nil
+	case len(r.Differences)+len(r.Problems)+len(r.Failures) > 0:
+		return errors.New("the check had already failed before that step")
+	case !slices.Equal(r.base.MirrorJSON.Manual(), g.mirror.file.Manual()):
+		return errors.New("a hand-written requirement has changed")
+	case g.rules.tree != nil:
+		ignored := slices.Sorted(maps.Keys(g.rules.tree.Ignored))
+		isCode := func(name string) bool { return filekind.IsConfiguration(filepath.Base(name), r.base.Tool) }
+		if i := slices.IndexFunc(ignored, isCode); i >= 0 {
+			return fmt.Errorf("it lacks %s, which Git ignores", ignored[i])
+		}
+	}
+	releases := selectedReleases(ctx, g, c.plan)
+	o.Lock.Request, o.texts, o.listsReleases = withGathered(o.Lock.Request, r.base.MirrorJSON, nil), g.texts, true
+	before, err := r.viewOfBase(ctx, o, g, settings)
+	if err != nil {
+		return err
+	}
+	r.Diff, r.LacksReleases = slices.Concat(r.Diff, changedReleases(before.releases, releases)), false
+	slices.SortStableFunc(r.Diff, func(a, b resolution.Change) int {
+		return cmp.Or(cmp.Compare(a.Root, b.Root), cmp.Compare(a.Source, b.Source))
+	})
+	return nil
+}
+
+// describeSkipped says what the report lacks without compareWithBase. Its changes since the base's lock are still valid.
+func (r *LockReport) describeSkipped(reason error) string {
+	return fmt.Sprintf("Only the base's locked versions were compared, not its configuration: %v. "+
+		"The report may omit the directories that change their version of %s.", reason, r.base.Tool)
+}
+
+// viewOfBase reads a copy of the base. Apart from the releases of the tool, it has only the present settings, so it fails unless the
+// base's lock is up to date under those.
+func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, settings moduleFile) (*View, error) {
+	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // its lock has been read
+	top, err := fsutil.ScratchDir("tfmirror-base-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(top)
+	if err := copyBase(ctx, g, base, top); err != nil {
+		return nil, err
+	}
+	inCopy := func(names ...string) (copies []string) {
+		for _, name := range names {
+			copies = append(copies, filepath.Join(top, base.Path(g.relative(name))))
+		}
+		return copies
+	}
+	former := readModuleFile(inCopy(g.abs("MODULE.bazel"))[0], o.Lock.Request.Tool)
+	if !slices.Equal(settings.rest, former.rest) {
+		return nil, errors.New("MODULE.bazel has changed in more than tool versions, exclude_versions and comments")
+	}
+	if len(former.releases) < len(toolVersions(r.base.Facts)[string(r.base.Tool)]) {
+		return nil, fmt.Errorf("its MODULE.bazel does not name all locked releases of %s in the tf.download that has version", r.base.Tool)
+	}
+	if len(former.releases) > 0 && settings.hasReleasesOf(o.Lock.Request) {
+		o.Lock.Request = new(*o.Lock.Request)
+		o.Lock.Request.Tools = former.releases
+		o.Lock.Request.ToolVersion = config.AsToolVersion(former.releases[0].Version) // for a range, the base's fact takes precedence
+	}
+	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
+	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
+	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
+	o.Lock.Source = nil                               // the base may name a catalog that has been retired since
+	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
+	view, err := ReadView(ctx, o.optional, o)
+	if err == nil && view.Unavailable != nil {
+		return nil, view.Unavailable
+	}
+	if err != nil || view.Omitted != nil {
+		return nil, errors.New("its locked versions are out of date for the current lock target, " +
+			"or it needs a file that is ignored, encrypted, in a submodule or outside the workspace")
+	}
+	return view, nil
+}

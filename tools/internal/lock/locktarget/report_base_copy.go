@@ -1,0 +1,103 @@
+package locktarget
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+const (
+	maxCopiedFiles = 20_000
+	maxCopiedBytes = 256 << 20
+)
+
+// copyBase copies the base to an empty directory. A configuration can read any file, so the copy is whole unless that exceeds the limits.
+func copyBase(ctx context.Context, g gathered, base *git.Revision, dir string) error {
+	tree, err := g.trees.Of(ctx, base)
+	if err != nil {
+		return err
+	}
+	tree = tree.Below(base.Path("."))
+	err = base.CopyTo(ctx, dir, tree, maxCopiedFiles, maxCopiedBytes)
+	if !errors.Is(err, git.ErrTooLarge) {
+		return err
+	}
+	top, named := base.Path("."), addressedDirectories(g, base)
+	near := nearTerraform(tree, top, named)
+	if linked := linkedDirectories(g, base, near); len(linked) > 0 {
+		near = nearTerraform(tree, top, append(named, linked...))
+	}
+	return base.CopyTo(ctx, dir, near, maxCopiedFiles, maxCopiedBytes)
+}
+
+// linkedDirectories returns those of the files to which some entries link in the working tree, as a version file may.
+func linkedDirectories(g gathered, base *git.Revision, entries git.Tree) (dirs []string) {
+	for _, e := range entries {
+		if !strings.HasPrefix(string(e), git.SymlinkMode) {
+			continue
+		}
+		target := fsutil.RealPath(g.abs(fsutil.Relative(base.Path("."), e.Path())))
+		if top := fsutil.RealPath(g.dir); target != top && fsutil.IsWithin(top, target) {
+			dirs = append(dirs, base.Path(path.Dir(fsutil.Relative(top, target))))
+		}
+	}
+	return dirs
+}
+
+// addressedDirectories returns that of mirror_json, and those whose present BUILD file may have our rules or directives. The paths are
+// those in the repository.
+func addressedDirectories(g gathered, base *git.Revision) []string {
+	dirs := []string{base.Path(path.Dir(g.mirror.name))}
+	if g.rules.tree != nil {
+		for _, d := range g.rules.tree.All {
+			if d.File != nil && buildtree.MayAddressUs(d.File.Content) {
+				dirs = append(dirs, base.Path(d.Path))
+			}
+		}
+	}
+	return dirs
+}
+
+// nearTerraform returns the entries in the directories that have a file of Terraform or are named, and in the directories above those.
+// From other directories, it takes the version files, such as .config/mise.toml, and the data files below a file of Terraform.
+func nearTerraform(tree git.Tree, top string, named []string) (near git.Tree) {
+	hasTerraform := map[string]bool{}
+	for _, e := range tree {
+		if filekind.MayBeTerraform(path.Base(e.Path())) {
+			hasTerraform[path.Dir(e.Path())] = true
+		}
+	}
+	isNear := map[string]bool{top: true}
+	for _, dir := range slices.AppendSeq(named, maps.Keys(hasTerraform)) {
+		for ; !isNear[dir]; dir = path.Dir(dir) {
+			isNear[dir] = true
+		}
+	}
+	for _, e := range tree {
+		dir := path.Dir(e.Path())
+		isWanted := isNear[dir]
+		switch path.Ext(e.Path()) {
+		case ".toml", ".lock":
+			owner, isVersionFile := toolfile.DirOf(e.Path())
+			isWanted = isWanted || isVersionFile && isNear[owner]
+		case ".json", ".yaml", ".yml":
+			for dir != top && !hasTerraform[dir] {
+				dir = path.Dir(dir)
+			}
+			isWanted = isWanted || hasTerraform[dir]
+		}
+		if isWanted {
+			near = append(near, e)
+		}
+	}
+	return near
+}

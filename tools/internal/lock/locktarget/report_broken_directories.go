@@ -1,0 +1,144 @@
+package locktarget
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+)
+
+// brokenConsumers returns the directories that cannot be read or resolved. c is the first choice, which has the versions that have failed.
+// The lock target names only directories under a pattern, since the user has listed the others. A directory whose upgrade was held back
+// still works.
+func brokenConsumers(g gathered, catalog *pin.Catalog, c, final choice, rows []verifier.Row) (broken []*pin.Consumer) {
+	failed := failedEntries(g, c.command, rows)
+	for i, consumer := range c.plan.Consumers {
+		if consumer.IsRoot || c.command == lockCommand && !consumer.IsMatched {
+			continue
+		}
+		if c.plan.Upgrade.IsRequested() && !final.plan.Versions.IsIncomplete(final.plan.Consumers[i]) {
+			continue
+		}
+		needs := func(e pin.Entry) bool { return c.plan.Needs(consumer, e) }
+		if !consumer.IsValid() || slices.ContainsFunc(failed, needs) || c.command.mayExclude(catalog.FailedModule(c.plan, consumer)) {
+			broken = append(broken, consumer)
+		}
+	}
+	return broken
+}
+
+// lockInHead returns what the last commit has locked, or nil if that is nothing. The working tree cannot tell, since a failed run locks
+// what it can.
+func lockInHead(ctx context.Context, g gathered) *pin.State {
+	head, err := g.pastRecords(g.scope.consumers, g.input.Now.Book).At(ctx, "HEAD")
+	if err != nil { // there may be no commit
+		return nil
+	}
+	listsVersions := slices.ContainsFunc(slices.Collect(maps.Values(head.Lists)), pin.Lists.HasVersions)
+	switch {
+	case head.MirrorJSON.IsGenerated(), listsVersions, head.IsCorrupt:
+		return head
+	case g.input.HandWritten && len(head.Lists) > 0: // a rule without versions gets those of the list in MODULE.bazel
+		return head
+	}
+	return nil
+}
+
+// notLockedInHead drops the directories that the last commit has locked. After a typo in prod, an exclusion would discard prod's versions,
+// and the check would no longer cover it.
+func notLockedInHead(ctx context.Context, g gathered, consumers []*pin.Consumer) []*pin.Consumer {
+	if len(consumers) == 0 {
+		return nil
+	}
+	head := lockInHead(ctx, g)
+	if head == nil {
+		return consumers
+	}
+	named, isCalled := slices.Collect(maps.Keys(head.Book)), calledDirectories(g.checkout, g.scope.consumers)
+	isEdited, _ := g.history(nil).Edited(ctx) // Git has just read HEAD
+	if hasVanished(g, slices.AppendSeq(slices.Clone(named), maps.Keys(isEdited))) {
+		return nil // a move to another depth breaks relative sources, and any of the consumers may be the moved directory
+	}
+	return slices.DeleteFunc(slices.Clone(consumers), func(c *pin.Consumer) bool {
+		_, hasRule := head.Lists[c.Label]
+		switch dir := c.LockDir(); {
+		case hasRule, slices.Contains(named, dir):
+			return true
+		case head.Lacks(c.Dir):
+			return false
+		case head.IsCorrupt: // as with committed conflict markers
+			return true
+		default:
+			// The lock does not name a directory that requires nothing, or a shared module that only calls local ones. Unlike those, an
+			// example that has never been locked has no caller, and fails without an edit.
+			return isCalled[dir] || isEdited[dir]
+		}
+	})
+}
+
+// hasVanished reports whether one of some directories has been moved or deleted.
+func hasVanished(g gathered, dirs []string) bool {
+	isTarget := map[string]bool{} // a stack's unit is one, although it is not on the disk
+	for _, c := range g.scope.consumers {
+		isTarget[c.LockDir()] = true
+	}
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		isTestsOfTarget := path.Base(dir) == "tests" && isTarget[path.Dir(dir)]
+		if isTarget[dir] || isTestsOfTarget || g.input.Absent[dir] {
+			return false
+		}
+		return !g.hasConfiguration(dir)
+	})
+}
+
+// exclusions returns the lines for the top-level BUILD file that leave out some directories.
+func exclusions(g gathered, consumers []*pin.Consumer, directive string) (lines []string) {
+	isCalled := calledDirectories(g.checkout, g.scope.consumers)
+	for _, c := range consumers {
+		switch {
+		case c.IsUnit() && c.Unit.Template != "":
+			lines = append(lines, buildtree.ExclusionByName(c.LockDir()))
+		case c.IsUnit() && c.Unit.Stack != "": // that file is invalid
+			lines = append(lines, g.rules.tree.UnitExclusion(c.Unit.Stack, buildtree.Exclude))
+		case c.IsUnit() && isCalled[c.LockDir()]: // a stray file in a module, which stays locked for its callers
+			lines = append(lines, buildtree.ExclusionByName(c.Dir))
+		case c.IsUnit():
+			lines = append(lines, g.rules.tree.UnitExclusion(c.Dir, directive))
+		case g.rules.tree.Dirs[c.Dir] != nil:
+			lines = append(lines, g.rules.tree.Exclusions(c.Dir, directive)...)
+		}
+	}
+	return distinct(lines)
+}
+
+// failedEntries returns the providers that cannot be locked. One that is locked already only waits for its registry.
+func failedEntries(g gathered, cmd command, rows []verifier.Row) (entries []pin.Entry) {
+	for _, row := range rows {
+		if row.Error == nil || !cmd.mayExclude(row.Error) {
+			continue
+		}
+		e := pin.Entry{Requirement: pin.Requirement{Kind: pin.Provider, Source: row.Source, Constraint: row.Constraint}, Version: row.Version}
+		if g.facts[fact.VerifiedKeyOf(e.Source, e.Selected(g.facts))] == nil {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// mayExclude reports whether leaving a directory out is a way on after an error. A refusal must be looked into. For sync, the directory
+// would also lose its targets, which is no answer to an outage or a missing token.
+func (cmd command) mayExclude(err error) bool {
+	if err == nil {
+		return false
+	}
+	kind := fact.KindOf(err)
+	if cmd == syncCommand {
+		return kind == fact.NotFound
+	}
+	return !kind.Refused() && !slices.Contains([]fact.Kind{fact.Canceled, fact.Local, fact.TooYoung}, kind)
+}

@@ -1,0 +1,223 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// compare returns what a choice changes about some stored files. verified is nil if nothing had to be verified.
+func compare(g gathered, c choice, from pin.Baseline, verified fact.Facts) []resolution.Change {
+	return resolution.Diff(c.plan.Report.Resolutions(from, c.Mirror, factsAfter(g, c, verified)))
+}
+
+// pendingChanges returns what a choice changes in the working tree. head is the last commit, and may be nil.
+func pendingChanges(g gathered, c choice, head *pin.State, verified fact.Facts) []resolution.Change {
+	changes := compare(g, c, c.plan.Report.WorkingTree(head), verified)
+	if !g.writes { // a check explains why the files are out of date
+		return changes
+	}
+	return c.plan.Report.WithoutRepairs(changes, c.Mirror, factsAfter(g, c, verified))
+}
+
+// factsAfter returns the facts that describe the versions of a choice.
+func factsAfter(g gathered, c choice, verified fact.Facts) fact.Facts {
+	if verified != nil && g.hasFacts {
+		return verified
+	}
+	facts := maps.Clone(g.facts) // no package enters or leaves the lockfile
+	for key, version := range c.Selections {
+		facts.Set(key, fact.Selection{Version: version})
+	}
+	return facts
+}
+
+// addChanges sets what a choice changes in the working tree, and since the base revision. After the deletion of a file, HEAD
+// takes the place of that revision. Without either, the two are the same.
+func (r *LockReport) addChanges(ctx context.Context, g gathered, c choice) error {
+	var head *pin.State
+	if c.plan.HandWritten && g.writes {
+		head, _ = g.history(nil).At(ctx, "HEAD") // nil without a commit, and empty outside Git
+		r.DiffersFromHead = head != nil && !maps.EqualFunc(head.Facts, g.facts, fact.Same) && canCommitLockfile(ctx, g)
+	}
+	r.Pending = pendingChanges(g, c, head, r.Facts)
+	if g.writes {
+		r.IsMerging = c.plan.Report.IsMerging()
+		r.Sides = c.plan.Report.Disputed(c.Mirror, factsAfter(g, c, r.Facts))
+		r.Pending = append(toolChanges(g, r.Pending, r.Facts), r.Pending...)
+	}
+	revision := g.Lock.Base
+	if len(r.Deleted) > 0 {
+		revision = "HEAD"
+	}
+	if revision == "" {
+		r.Diff = r.Pending
+		return nil
+	}
+	base, err := g.pastRecords(c.plan.Consumers, g.input.Now.Book).At(ctx, revision)
+	if err != nil {
+		return err
+	}
+	from := c.plan.Report.Revision(base)
+	r.Diff = compare(g, c, from, r.Facts)
+	for i, change := range r.Diff {
+		r.Diff[i].FormerDir = from.AssumedName(change.Root)
+	}
+	if g.Lock.Base != "" {
+		r.base = base.Files
+	}
+	return nil
+}
+
+// canCommitLockfile reports whether the workspace is in a repository that does not ignore its lockfile.
+func canCommitLockfile(ctx context.Context, g gathered) bool {
+	ignored, err := git.Runner{Dir: g.dir}.Ignored(ctx, filepath.Base(g.Lock.Lockfile))
+	return err == nil && len(ignored) == 0
+}
+
+// toolChanges compares the tools that no change names yet with HEAD. After an edit of version in tf.download, the extension has locked
+// the new release before the lock target starts, so the working tree shows no difference.
+func toolChanges(g gathered, known []resolution.Change, verified fact.Facts) []resolution.Change {
+	if len(g.Lock.Request.Tools) == 0 {
+		return nil
+	}
+	committed, _ := g.headFacts() // there may be no commit
+	if len(committed) == 0 {
+		return nil
+	}
+	had := toolVersions(committed)
+	var before, after resolution.Resolution
+	for name, has := range toolVersions(verified) {
+		if !slices.ContainsFunc(known, func(c resolution.Change) bool { return c.Source == name }) {
+			before = append(before, onlyIn(name, had[name], has)...)
+			after = append(after, onlyIn(name, has, had[name])...)
+		}
+	}
+	return resolution.Diff(before, after)
+}
+
+// onlyIn describes the versions of a tool that others lack. A single one has no Site, so that it replaces a single one of the other side.
+func onlyIn(tool string, versions, others []string) (only resolution.Resolution) {
+	for _, version := range versions {
+		if !slices.Contains(others, version) {
+			only = append(only, resolution.Dependency{
+				Root: resolution.Workspace, Kind: pin.Tool, Source: tool, Site: version, Version: version, Rule: resolution.ByEntry,
+			})
+		}
+	}
+	if len(only) == 1 {
+		only[0].Site = ""
+	}
+	return only
+}
+
+// toolVersions returns the locked versions of each tool.
+func toolVersions(facts fact.Facts) map[string][]string {
+	versions := map[string][]string{}
+	for key := range facts {
+		if about := fact.ParseKey(key); about.Subject == fact.OfTool && about.Topic == fact.PackageTopic {
+			versions[about.Source] = distinct(versions[about.Source], []string{about.Version})
+		}
+	}
+	return versions
+}
+
+// outdatedFiles says how mirror_json, the versions files, the lists in BUILD files and the marks of generated lock files have to change.
+func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences []verifier.Difference) {
+	add := func(file, name string, lines ...string) {
+		differences = append(differences, verifier.Difference{File: file, Name: name, Lines: lines, IsOutdated: true})
+	}
+	withoutHeader := func(diff string) []string { return strings.Split(strings.TrimSuffix(diff, "\n"), "\n")[2:] }
+	if c.diff != "" {
+		add(g.mirror.path, "requirements", withoutHeader(c.diff)...)
+		differences[0].Reasons = lackingLines(g, c)
+	}
+	differences = append(differences, versionsDifferences(g, c)...)
+	for _, change := range lists {
+		add(g.abs(change.Path), "pins", withoutHeader(change.Diff())...)
+	}
+	for _, name := range g.locks.unmarked {
+		add(g.abs(name), "mark", "+ the first line, which says that the file is generated")
+	}
+	return differences
+}
+
+// versionsDifferences returns the edits of the versions files. A check needs only those with a conflict or an outdated record.
+func versionsDifferences(g gathered, c choice) (differences []verifier.Difference) {
+	isOutdated := map[string]bool{}
+	for _, dir := range c.outdated {
+		isOutdated[cmp.Or(c.homes[dir], dir)], isOutdated[cmp.Or(g.records.homes[dir], dir)] = true, true
+	}
+	for _, home := range g.records.doubled {
+		isOutdated[home] = true
+	}
+	for _, edit := range c.edits {
+		stored := cmp.Or(g.records.files[path.Dir(edit.name)], &versionsFile{})
+		if !g.writes && !isOutdated[path.Dir(edit.name)] && !stored.isConflicted {
+			continue
+		}
+		d := verifier.Difference{File: g.abs(edit.name), Name: "versions", IsOutdated: true}
+		if !g.writes {
+			d.Lines = strings.Split(strings.TrimSuffix(string(diff.Diff("", edit.old, "", edit.new)), "\n"), "\n")[3:]
+		}
+		for _, dir := range c.duplicates {
+			if c.homes[dir] == path.Dir(edit.name) {
+				d.Reasons = append(d.Reasons, dir+" has the id of another directory, as a copy does")
+			}
+		}
+		if stored.isConflicted && !g.writes {
+			d.Name, d.IsOutdated = fmt.Sprintf("merge conflict at line %d", git.FindConflict(stored.text).Line), false
+		}
+		differences = append(differences, d)
+	}
+	return differences
+}
+
+// lackingLines names the packages that mirror_json lacks, as after a merge that has kept one side of it.
+func lackingLines(g gathered, c choice) (lines []string) {
+	stored := map[mirrorjson.Package]bool{}
+	for _, p := range g.mirror.file.Packages {
+		stored[p] = true
+	}
+	for _, p := range c.Packages {
+		if !stored[p] {
+			lines = append(lines, g.mirror.name+" lacks "+strings.TrimSpace(p.Provider+module.Shown(p.Module)+" "+p.Version))
+		}
+	}
+	return lines
+}
+
+// conflictWarnings names the versions that have won a conflict whose markers were committed. Git no longer has the sides then.
+func conflictWarnings(g gathered, c choice) (warnings []string) {
+	if !g.writes || c.plan.Report.IsMerging() {
+		return nil
+	}
+	for home, stored := range g.records.files {
+		for key, r := range stored.file {
+			dir := path.Join(home, key)
+			for _, b := range r.Parts() {
+				if b.Rival != "" && c.Book[dir] != nil {
+					warnings = append(warnings, fmt.Sprintf("%s: %s had a merge conflict between %s and %s, and %s is locked",
+						dir, module.Shown(b.Source), b.Version, b.Rival, strings.Join(c.Book[dir].Parts().Of(b.Source).Versions(), ", ")))
+				}
+			}
+		}
+	}
+	return distinct(warnings)
+}

@@ -1,0 +1,60 @@
+package locktarget
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+// lostUpgradeWarnings names the upgrades of a branch in the former format that a run does not carry over. That happens if the user has kept
+// such a branch's mirror_json in a rebase, where the versions files decide, and if the upgraded directory is gone.
+func lostUpgradeWarnings(g gathered, c choice) (warnings []string) {
+	var theirs, base tfversions.Book
+	if m := g.input.Merge; m != nil && m.Committed == nil {
+		for _, side := range []*pin.State{m.Ours, m.Theirs} {
+			if side.MirrorJSON.IsFormer() {
+				theirs, base = side.Book, m.Base.Book
+			}
+		}
+	}
+	for dir, r := range theirs {
+		if c.Book[dir] == nil && base[dir] != nil && !r.Blocks.Equal(base[dir].Blocks) && g.writes {
+			warnings = append(warnings, fmt.Sprintf("one side of the merge has changed the versions of %s, which the other side has deleted or "+
+				"renamed. To keep those changes after a rename, run:\n    %s", dir, hub.LockCommand(shell.Word("--moved="+dir+"=NEW"))))
+		}
+	}
+	if theirs != nil || g.versions.former == nil || len(g.records.files) == 0 {
+		return distinct(warnings)
+	}
+	newer, older := map[string][]string{}, map[string][]string{} // the directories, by the flag that selects the former version
+	for dir, r := range g.versions.former.Stated(g.scope.consumers) {
+		for _, b := range r.Blocks {
+			now := c.Book[dir].All().Of(b.Source)
+			if len(now) > 0 && !slices.Contains(now.Versions(), b.Version) && !c.plan.SharedModules()[dir] {
+				flag, roots := "--upgrade="+pin.Short(b.Source, g.Lock.Request.Tool)+":"+b.Version, newer
+				if newest := (pin.Requirement{Kind: b.Kind}).Newest(append(now.Versions(), b.Version)); newest != "" && newest != b.Version {
+					roots = older
+				}
+				roots[flag] = append(roots[flag], "--root=/"+path.Join("/", dir))
+			}
+		}
+	}
+	command := func(flag string, dirs []string) string {
+		return hub.LockCommand(shell.Words(append([]string{flag}, distinct(dirs)...)...))
+	}
+	for flag, dirs := range older { // users paste a command that has its own line, and this one would usually undo an upgrade
+		warnings = append(warnings, fmt.Sprintf("%s is in the former format, and has an older version than %s, which takes precedence. "+
+			"Only if a branch has rolled back on purpose, run `%s`", g.mirror.name, tfversions.FileName, command(flag, dirs)))
+	}
+	for flag, dirs := range newer {
+		warnings = append(warnings, fmt.Sprintf("%s is in the former format, and has another version than %s, which takes precedence. "+
+			"If a branch has made that change on purpose, keep it with:\n    %s",
+			g.mirror.name, tfversions.FileName, command(flag, dirs)))
+	}
+	return distinct(warnings)
+}

@@ -1,0 +1,206 @@
+package locktarget
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// LockReport is the result of the lock target.
+type LockReport struct {
+	verifier.Report
+	Pending  []resolution.Change   // what the run changes; in a check, what a lock would change
+	Diff     []resolution.Change   // since the base revision, since HEAD if files are Deleted, or else the same as Pending
+	Kept     []pin.StateProvider   // for the states of directories and units
+	Waiting  []source.Wait         // the releases that minimum_release_age has held back
+	HeldBack []HeldBack            // what an upgrade has not taken for another reason
+	Sides    []resolution.Disputed // what the sides of a merge in progress have locked differently; nil in a check
+	Written  []string              // the paths of the files that the run changes, or would change without DryRun
+
+	IsFirst     bool     // nothing was locked before
+	Deleted     []string // the lockfile or mirror_json, if the user has deleted it since HEAD
+	IsForgotten bool     // a check has found that the configuration has changed since the last lock
+	Edited      []string // the requirements that it has found to be new
+	Uncommitted []string // the entries that HEAD declares without locking them; in a check, they are the only Differences
+
+	DiffersFromHead bool // a hand-written list has other facts than in the last commit, even if no version changes
+	IsMerging       bool // a merge, rebase, cherry-pick or revert is in progress; false in a check
+	HasTargets      bool // BUILD files list versions, so sync may have to follow a lock
+	LacksReleases   bool // directories may have changed their Terraform since the base, and Diff does not say which
+	HasBrokenDir    bool // a directory cannot be locked, so the run would also fail with --base or --root
+
+	EditedDefault *resolution.Change // of version in tf.download, for the text; nil if it is unchanged or unknown
+
+	Counterparts []pin.Pairing
+	Alternatives []Alternative
+	Notes        []string // for people, after the result
+	Cures        []string // for people, after the problems
+	Exclusions   []string // the directives that leave out the new directories which cannot be locked
+
+	base   pin.Files       // zero without a base revision
+	shared map[string]bool // see pin.Plan.SharedModules
+}
+
+// IsOfSharedModule reports whether a change is in a shared module's own directory. It then says nothing about the module's callers.
+func (r *LockReport) IsOfSharedModule(c resolution.Change) bool {
+	return r.shared[pin.LockDirOf(c.Root)]
+}
+
+// compareForLock compares the result of a run with the stored files, and adds the problems, the warnings and the advice.
+func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pin.Catalog, result lockResult) (*LockReport, error) {
+	c := result.final
+	r, err := newLockReport(ctx, g, c, result.verified, result.lists)
+	if err != nil {
+		return nil, err
+	}
+	r.classifyDowngrades(ctx, o, catalog, c.plan)
+
+	invalid := distinct(matchedErrors(c.plan), c.plan.Checks.Contradictions())
+	stillLocked, unused := reviewExcluded(ctx, g, c, catalog)
+	r.Problems = slices.Concat(r.Problems, o.unknownModules(r.Rows), invalid, stillLocked)
+	r.Cures = cappingAdvice(c.plan)
+	r.addHeldBack(c.plan, append(catalog.Holds(c.plan), result.left...))
+	if broken := brokenConsumers(g, catalog, result.asked, c, r.Rows); len(broken) > 0 {
+		r.HasBrokenDir = true
+		r.Exclusions = exclusions(g, notLockedInHead(ctx, g, broken), buildtree.Exclude)
+	}
+
+	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Lock.Source.Warnings(),
+		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked),
+		missingTerragruntScript(g))
+	r.Notes = slices.Concat(notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
+	return r, nil
+}
+
+// classifyDowngrades asks what the stored files do not say about a change: whether a branch's new commit precedes its old one, and whether
+// the withdrawal of a release has forced a downgrade.
+func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, catalog *pin.Catalog, plan *pin.Plan) {
+	if o.Lock.Base != "" && len(r.Failures) == 0 {
+		if branch, err := catalog.MarkRewound(ctx, plan, r.Diff); err != nil && o.ForbidDowngrade {
+			r.Rows = append(r.Rows, verifier.FailedRow(module.Shown(branch), err))
+		}
+	}
+	if o.ForbidDowngrade {
+		catalog.ExplainDowngrades(ctx, r.Diff)
+	}
+}
+
+// newLockReport compares the final choice with the stored files.
+func newLockReport(
+	ctx context.Context, g gathered, c choice, verified *verifier.Report, lists []buildtree.Change,
+) (r *LockReport, err error) {
+	r = &LockReport{Report: *verified, Kept: c.prunable(), Waiting: g.Lock.Source.Waiting(), HasTargets: g.rules.workspace != nil}
+	r.shared = c.plan.SharedModules()
+	r.Deleted = deletedFiles(ctx, g, c)
+	if err := r.addChanges(ctx, g, c); err != nil {
+		return nil, err
+	}
+	r.EditedDefault = editedDefault(ctx, g, r)
+	outdated := outdatedFiles(g, c, lists)
+	if g.writes {
+		for _, edit := range r.Edits {
+			r.Written = append(r.Written, edit.Path)
+		}
+		if c.diff == "" && !maps.Equal(g.record.file.Record, recordAfter(g, c, r.Facts)) {
+			r.Written = append(r.Written, g.record.path)
+		}
+		for _, d := range outdated {
+			r.Written = append(r.Written, d.File)
+		}
+		hasChanged := len(r.Written) > 0 || g.Lock.IsJustRecorded
+		r.IsFirst = hasChanged && len(r.Deleted) == 0 && isFirstLock(g)
+		r.Counterparts = c.plan.Counterparts()
+		if len(r.Deleted) == 0 { // otherwise every directory and entry may look new
+			r.Alternatives = alternatives(ctx, g, c.plan, r.Pending)
+			r.Uncommitted = unlockedInCommit(ctx, g, r.Facts)
+		}
+	} else {
+		r.Differences = slices.Concat(outdated, recordDifferences(g, c, r.Facts), r.Differences)
+		if len(r.Differences) == 0 {
+			r.Uncommitted = unlockedInCommit(ctx, g, r.Facts)
+		}
+		for _, entry := range r.Uncommitted {
+			r.Differences = append(r.Differences, verifier.Difference{File: g.Lock.Lockfile, Name: entry, Lines: []string{"is not committed"}})
+		}
+		r.Edited = c.plan.Report.EditedRequirements(c.outdated)
+		hasRoot := func(change resolution.Change) bool { return change.Root != "" }
+		r.IsForgotten = len(outdated) > 0 || len(r.Uncommitted) > 0 || slices.ContainsFunc(r.Pending, hasRoot)
+	}
+	stops, ofToolChoices := checkToolChoices(g, c.plan, r.Facts)
+	r.Problems = slices.Concat(r.Problems, stops, replacedOwnBuilds(g, c.plan, r.Facts))
+	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(ctx, g), ofToolChoices,
+		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.StillWithdrawn(), c.plan.NotRecalled(),
+		unwrittenMirror(ctx, g), onlyH1Warnings(g.checkout, c.plan, r.OnlyH1, r.Pending), r.Warnings,
+		deletionWarnings(ctx, g, r.Deleted), overruledWarnings(ctx, g, c, r.Facts), lostUpgradeWarnings(g, c), conflictWarnings(g, c))
+	return r, nil
+}
+
+// isFirstGenerated reports whether no directory was locked before.
+func isFirstGenerated(g gathered) bool {
+	return !g.mirror.file.IsGenerated() && len(g.input.Now.Book) == 0
+}
+
+// isFirstLock reports whether mirror_json was empty, or without that file whether no provider was locked. If the extension has just
+// recorded the hand-written entries, only the last commit tells.
+func isFirstLock(g gathered) bool {
+	if g.mirror.path != "" {
+		return isFirstGenerated(g)
+	}
+	before := g.facts
+	if g.Lock.IsJustRecorded {
+		before, _ = g.headFacts() // there may be no commit
+	}
+	for key := range before {
+		if fact.ParseKey(key).Topic == fact.VerifiedTopic {
+			return false
+		}
+	}
+	return g.hasFacts
+}
+
+// LockJSON is the output of `lock --json`.
+type LockJSON struct {
+	Schema      int                   `json:"schema"`
+	Providers   []verifier.Row        `json:"providers"`
+	Differences []verifier.Difference `json:"differences"`
+	Changes     []pin.Change          `json:"changes,omitempty"`
+	Diff        []resolution.Change   `json:"diff"`
+	Kept        []pin.StateProvider   `json:"kept,omitempty"`
+	Waiting     []source.Wait         `json:"waiting,omitempty"`
+	HeldBack    []HeldBack            `json:"held_back,omitempty"`
+	Warnings    []string              `json:"warnings"`
+
+	Counterparts []pin.Pairing     `json:"counterparts,omitempty"`
+	Alternatives []alternativeJSON `json:"alternatives,omitempty"`
+	Notes        []string          `json:"notes,omitempty"`
+
+	Merge []resolution.Disputed `json:"merge,omitempty"`
+}
+
+// WriteJSON writes the report as one JSON object.
+func (r *LockReport) WriteJSON(w io.Writer) error {
+	out := LockJSON{
+		Schema: fact.Schema, Providers: append([]verifier.Row{}, r.Rows...), Differences: []verifier.Difference{},
+		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
+		HeldBack: r.HeldBack, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
+		Counterparts: r.Counterparts, Alternatives: alternativesJSON(r.Alternatives), Notes: r.Notes, Merge: r.Sides,
+	}
+	for _, d := range r.Differences {
+		shown := verifier.Difference{File: printable.Line(d.File), Name: printable.Line(d.Name)}
+		for _, line := range d.Lines {
+			shown.Lines = append(shown.Lines, printable.Line(line))
+		}
+		out.Differences = append(out.Differences, shown)
+	}
+	return fact.Write(w, out)
+}

@@ -1,0 +1,174 @@
+package locktarget
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// abridged joins a few of some texts, and counts the others.
+func abridged(texts []string) string { return printable.Few(distinct(texts)) }
+
+// unknownModules returns the calls whose modules could not be read, except those that unknownVersions reports.
+func unknownModules(d *config.Directory) []config.Call {
+	return slices.DeleteFunc(slices.Clone(d.Unknown), func(call config.Call) bool {
+		return call.Source == "" && (call.Function != "" || slices.Contains(d.UnknownVersions, call))
+	})
+}
+
+// unknownVersions warns of the calls whose version depends on a variable that only the command, or a remote module, gets. It
+// also warns of those whose source or version depends on a function that is not evaluated.
+func unknownVersions(plan *pin.Plan) (warnings []string) {
+	for _, c := range plan.Consumers {
+		if !c.IsValid() {
+			continue
+		}
+		for _, call := range slices.Concat(c.Config.Unknown, c.Config.UnknownVersions) {
+			if call.Function != "" {
+				warnings = append(warnings, fmt.Sprintf("%s:%d: %s cannot be locked: %s",
+					path.Join(plan.Now.MirrorDir, call.File), call.Line, call.Address, call.FunctionAdvice()))
+			}
+		}
+	}
+	for _, call := range plan.Checks.UnknownVersions() {
+		if call.DependsOn != "" {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", path.Join(plan.Now.MirrorDir, call.File), call.Line, call.NestedAdvice()))
+			continue
+		}
+		if call.Function != "" {
+			continue
+		}
+		effect := "its entries stay as they are, and init may download another version"
+		if call.Source == "" {
+			effect = "neither the module nor its providers are locked"
+		}
+		warnings = append(warnings, fmt.Sprintf("%s:%d: the version of %s is unknown, so %s. "+
+			"Write the version there, or give its variable a default", path.Join(plan.Now.MirrorDir, call.File), call.Line, call.Address, effect))
+	}
+	return distinct(warnings)
+}
+
+// unwrittenMirror warns if the file that tf.download names needs generating, and this target is not going to write it.
+func unwrittenMirror(ctx context.Context, g gathered) []string {
+	name := g.Lock.Request.MirrorJSON
+	if g.mirror.path != "" || name == "" || isHandWritten(g.abs(name)) {
+		return nil
+	}
+	if len(g.Lock.Request.OtherMirrorJSON)+len(g.scope.dependencyLocks) == 0 { // checkReadsSomething has found no need for the file
+		return nil
+	}
+	if fsutil.Exists(g.abs(name)) && !lacksWriter(ctx, g.checkout, name) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this target does not write %s. To lock what your directories require, "+
+		"give a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
+}
+
+// isHandWritten reports whether a mirror_json is neither missing, empty nor generated.
+func isHandWritten(filename string) bool {
+	text, _ := mirrorjson.Read(filename) // the extension reports an invalid file
+	file, err := mirrorjson.Parse(text)
+	return err != nil || len(file.Manual()) > 0 && !file.IsGenerated()
+}
+
+// lacksWriter reports whether no lock target writes a mirror_json.
+func lacksWriter(ctx context.Context, co checkout, name string) bool {
+	co.mirror.name = name
+	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: true, OnlyPins: true})
+	return err == nil && r.workspace.HasIdleLockTarget()
+}
+
+// unmatchedSigners warns of a misspelled key of signers in a first lock. Once mirror_json has entries, the extension does.
+func unmatchedSigners(g gathered, c choice) (warnings []string) {
+	if g.mirror.path == "" || g.mirror.file.IsGenerated() || len(g.mirror.file.Manual()) > 0 {
+		return nil
+	}
+	request := g.Lock.Request
+	var providers []provider.Address
+	for source := range providerVersions(pin.EntriesOf(c.manifest, nil)) {
+		if a, err := provider.ParseAddress(source, request.Tool); err == nil {
+			providers = append(providers, a)
+		}
+	}
+	policy, _ := trust.ParsePolicy(request.Policy, request.Tool) // verifying reports an invalid one
+	for _, name := range policy.UnmatchedSigners(providers) {
+		warnings = append(warnings, "tf.download: signers names "+name+", which matches no requirement")
+	}
+	return warnings
+}
+
+// ignoredLocks warns of the files that lock_files writes in vain.
+func ignoredLocks(ctx context.Context, g gathered) []string {
+	if len(g.scope.dependencyLocks) == 0 {
+		return nil
+	}
+	var names []string
+	for _, name := range g.scope.dependencyLocks {
+		names = append(names, g.relative(name))
+	}
+	ignored, _ := git.Runner{Dir: g.dir}.Ignored(ctx, names...) // there may be no repository
+	if len(ignored) == 0 {
+		return nil
+	}
+	alternative := ""
+	if g.hasFacts { // otherwise those files are the only lock
+		alternative = ". Or remove lock_files, which leaves plain Terraform without the locked versions"
+	}
+	return []string{fmt.Sprintf("Git ignores files that lock_files = True writes, so --check fails in other checkouts: %s. "+
+		"Remove %s from .gitignore and commit them%s", abridged(ignored), lockFile, alternative)}
+}
+
+// movedLocks warns of each version that has moved in a committed lock file, although no upgrade or merge has asked for that.
+func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string) {
+	isWritten := map[string]bool{}
+	for _, name := range written {
+		isWritten[g.relative(name)] = true
+	}
+	files, dirs := map[string][]string{}, map[string][]string{} // by move
+	for _, c := range plan.Consumers {
+		if c.IsRoot || c.Lock.IsUntracked || !isWritten[lockFileName(c)] {
+			continue
+		}
+		for source, version := range plan.Versions[c].LockVersions() {
+			old, use := c.Config.Locked[source], plan.Versions[c].Find(source, "")
+			if old == "" || old == version || use.Cause != pin.ByConstraint {
+				continue
+			}
+			move := fmt.Sprintf("%s from %s to %s, because the configuration requires %q",
+				pin.Short(source, plan.Now.Tool), old, version, use.Joint().Constraint)
+			files[move], dirs[move] = append(files[move], lockFileName(c)), append(dirs[move], c.LockDir())
+		}
+	}
+	for move, names := range files {
+		subject := names[0] + ", which is committed, changes"
+		if count := len(distinct(names)); count > 1 {
+			subject = fmt.Sprintf("%d committed %s files change", count, lockFile)
+		}
+		warnings = append(warnings, fmt.Sprintf("%s %s. Plan %s before you commit this", subject, move, abridged(dirs[move])))
+	}
+	return distinct(warnings)
+}
+
+// sparseWarning says that absent directories keep their records. They may need any package, so none leaves the mirror.
+func sparseWarning(absent map[string]bool) []string {
+	if len(absent) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("directories outside this sparse checkout, such as %s, keep their versions, "+
+		"and no upgrade reaches them. "+
+		"If the check in CI finds the locked versions out of date, run `git sparse-checkout disable`, then run: %s",
+		slices.Sorted(maps.Keys(absent))[0], hub.LockCommand())}
+}

@@ -1,0 +1,209 @@
+package locktarget
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+// missingPackages returns facts that mark each platform as unavailable, for the provider versions that have failed for lack of a package.
+func missingPackages(failures []pin.Failure, platforms []provider.Platform) fact.Facts {
+	missing := fact.Facts{}
+	for _, f := range failures {
+		if f.Kind == pin.Provider && fact.KindOf(f.Err) == fact.NoPackage {
+			for _, p := range platforms {
+				missing.Set(fact.PackageKeyOf(f.Source, f.Version, p.String()), fact.Package{Unavailable: true})
+			}
+		}
+	}
+	return missing
+}
+
+// mergeRows returns the rows of an earlier choice that have failed or still hold, and then those that a later choice adds. The row of a
+// failed upgrade stands for the version that the directory falls back to, unless that version fails too.
+func mergeRows(earlier, later []verifier.Row) []verifier.Row {
+	has := func(rows []verifier.Row, row verifier.Row) bool {
+		return slices.ContainsFunc(rows, func(r verifier.Row) bool {
+			return r.Source == row.Source && r.Version == row.Version && r.Status == row.Status
+		})
+	}
+	rows := slices.DeleteFunc(slices.Clone(earlier), func(row verifier.Row) bool { return row.Error == nil && !has(later, row) })
+	for _, row := range later {
+		isFallback := slices.ContainsFunc(earlier, func(r verifier.Row) bool {
+			return r.Source == row.Source && r.Error != nil && row.Status == verifier.Verified
+		})
+		if !isFallback && !has(earlier, row) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// newJob says how to verify and record a choice.
+func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
+	o := verifier.Job{Options: g.Lock}
+	o.Request = c.manifest
+	o.FetchedModules = catalog.Fetched
+	o.DirectModules = c.plan.DirectCalls()
+	o.Texts = g.texts
+	o.MergeEvidence = catalog.Evidence
+	o.Built = g.rules.built()
+	o.SkipsOverride = g.skipsOverride(g.rules.tree)
+	o.IsPartial = c.isPartial
+	o.Record = g.record.inUse
+	o.Selections = c.Selections
+	o.Decisions = c.plan.Verifying
+	o.RootFlags = catalog.RootFlags(c.plan)
+	o.DependencyLocks = slices.Clone(g.scope.dependencyLocks)
+	o.OnlyFollowsPins = len(o.DependencyLocks) == 0 &&
+		!slices.ContainsFunc(c.plan.Consumers, func(consumer *pin.Consumer) bool { return consumer.Lock.IsWritten })
+	o.LockVersions = map[string]map[string]string{}
+	remotes := map[string]config.RemoteFunc{}
+	for _, consumer := range c.plan.Consumers {
+		if consumer.Unit != nil || !c.writesLock(consumer) {
+			continue
+		}
+		name := g.lockFileOf(consumer)
+		if consumer.Lock.IsWritten {
+			name = g.scope.lockPaths[consumer.Dir]
+		} else if !slices.Contains(o.DependencyLocks, name) {
+			o.DependencyLocks = append(o.DependencyLocks, name)
+		}
+		o.LockVersions[name] = c.plan.Versions[consumer].LockVersions()
+		remotes[consumer.Dir] = catalog.Remote(c.plan, consumer)
+	}
+	addUnitLocks(&o, g, c.plan, c.staleLocks)
+	addTrackedLocks(&o, g.checkout, c.plan)
+	o.StateEntries = stateEntries(g.checkout, slices.Concat(c.kept, c.unrequired))
+	o.Prune = c.prunes
+	selected := module.Known(catalog.Facts, o.Request.Tool)
+	o.Remote = func(call config.RemoteCall) *config.Remote {
+		if pinned := remotes[g.relative(call.Root)]; pinned != nil {
+			return pinned(call)
+		}
+		return selected(call)
+	}
+	return o
+}
+
+// addUnitLocks has the lock files of Terragrunt units written from the plan, and never from their directories alone.
+func addUnitLocks(o *verifier.Job, g gathered, plan *pin.Plan, stale []*pin.Consumer) {
+	o.Units = map[string]pin.UnitLock{}
+	isUnits := map[string]bool{}
+	var rewritten []string
+	for _, c := range plan.Consumers {
+		if !c.IsUnit() {
+			continue
+		}
+		name := cmp.Or(g.scope.lockPaths[c.LockDir()], g.lockFileOf(c))
+		isFirst := !isUnits[name] // of the units that share the file of a template
+		isUnits[name] = true
+		if isFirst && (plan.LockFiles.RewritesLock(c) || slices.Contains(stale, c)) {
+			o.Units[name] = plan.LockFiles.UnitLock(c)
+			rewritten = append(rewritten, name)
+		}
+	}
+	o.DependencyLocks = append(slices.DeleteFunc(o.DependencyLocks, func(name string) bool { return isUnits[name] }), rewritten...)
+}
+
+// withFailedQueries adds a row for each failure of choosing that no row reports yet.
+func withFailedQueries(rows []verifier.Row, catalog *pin.Catalog, plan *pin.Plan) []verifier.Row {
+	verified := slices.Clone(rows)
+	for _, f := range catalog.FailedQueries {
+		row := verifier.FailedRow(module.Shown(f.Source), f.Err)
+		if f.Kind == pin.Provider {
+			e := resolve.Entry{Entry: fact.Entry{Source: f.Source, WantedBy: plan.WantedBy(f.Requirement)}, Err: f.Err}
+			e.Constraint, _ = provider.ParseOptionalConstraint(f.Constraint) // an invalid one has its error
+			row.Error = fact.Report(e.Describe())
+			row.WantedBy = e.WantedBy
+			row.Constraint = e.Constraint.Canonical()
+		}
+		var flags []string
+		if row.Error.Kind == fact.TooYoung {
+			for _, flag := range plan.FlagsForWaiting(f) {
+				flags = append(flags, shell.Word(printable.Line(flag)))
+			}
+		}
+		if len(flags) > 0 {
+			row.Error.Message += ", or run:\n    " + hub.LockCommand(flags...)
+		}
+		reported := slices.IndexFunc(verified, func(r verifier.Row) bool {
+			isAlike := r.Constraint == row.Constraint || f.Kind == pin.Provider && r.Version != "" && f.Allows(r.Version)
+			return r.Error != nil && r.Source == row.Source && isAlike && r.Error.Kind == row.Error.Kind
+		})
+		if reported < 0 {
+			rows = append(rows, row)
+		} else if len(flags) > 0 {
+			rows[reported].Error = row.Error
+		}
+	}
+	return rows
+}
+
+// staleFiles returns the lockfile and the dependency lock files if they select other versions than a choice.
+func staleFiles(co checkout, c choice) (names []string) {
+	if len(co.record.inUse.Overruled(co.record.storedFacts)) > 0 {
+		names = []string{filepath.Base(co.Lock.Lockfile)}
+	}
+	for key, version := range c.Selections {
+		if co.hasFacts && !fact.Same(co.facts[key], fact.Encode(fact.Selection{Version: version})) {
+			names = []string{filepath.Base(co.Lock.Lockfile)}
+		}
+	}
+	for _, consumer := range c.staleLocks {
+		names = append(names, lockFileName(consumer))
+	}
+	return names
+}
+
+// needsLocking reports whether sync has anything to record.
+func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
+	completesUnit := slices.ContainsFunc(c.plan.Consumers, func(c *pin.Consumer) bool { return c.IsUnit() && c.Lock.IsWritten })
+	switch {
+	case len(g.scope.dependencyLocks) > 0, completesUnit, len(staleFiles(g.checkout, c)) > 0:
+		return true
+	case !g.Lock.Request.HasFacts:
+		return false
+	case c.diff != "", len(catalog.Fetched) > 0:
+		return true
+	}
+	return isUnverified(c, g.facts)
+}
+
+// isUnverified reports whether an entry lacks its facts, or a merge has left facts that no entry needs.
+func isUnverified(c choice, facts fact.Facts) bool {
+	needed := map[string]bool{}
+	for _, e := range pin.EntriesOf(c.manifest, facts) {
+		verified := fact.VerifiedKeyOf(e.Source, e.Version)
+		if e.Kind == pin.Provider && facts[verified] == nil {
+			return true
+		}
+		needed[e.Key()] = true
+		needed[verified] = true
+	}
+	if c.plan.Merge == nil || c.isPartial {
+		return false
+	}
+	for key := range facts {
+		if namesVersion(fact.ParseKey(key)) && !needed[key] {
+			return true
+		}
+	}
+	return false
+}
+
+// namesVersion reports whether a fact selects a version, or says that it is verified.
+func namesVersion(key fact.Key) bool {
+	return key.Topic == fact.SelectionTopic || key.Topic == fact.VerifiedTopic
+}

@@ -1,0 +1,189 @@
+package locktarget
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+)
+
+// SyncOptions say what sync does.
+type SyncOptions struct {
+	Options
+	Modules fact.Facts // about remote modules, for a Bazel whose lockfile has none
+	Check   bool
+}
+
+// Sync brings the generated files up to date, or compares them.
+func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Report, error) {
+	o.optional = optional
+	defer debug.SetGCPercent(debug.SetGCPercent(300)) // parsing HCL produces much garbage and little live data
+	mirrorJSON := o.Lock.Request.MirrorJSON
+	if mirrorJSON != "" {
+		mirrorJSON = filepath.Join(filepath.Dir(o.Lock.Lockfile), mirrorJSON)
+	}
+	release, err := o.reserve(ctx, mirrorJSON, !o.Check)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	g, err := withLockFilesResolved(ctx, func() (gathered, error) { return gatherForSync(ctx, o, mirrorJSON) })
+	if err != nil {
+		return nil, err
+	}
+	report := &Report{Schema: fact.Schema, Changed: slices.Concat(g.rules.resolved, g.mergedLocks, g.locks.unmarked)}
+	if g.input.HandWritten { // resolving them does not add them to MODULE.bazel
+		report.addUnknown(g.input)
+	}
+	catalog := newCatalog(g)
+	if !o.Check {
+		catalog.Source = o.Lock.Source
+	}
+	c, err := choose(ctx, &g, catalog, syncCommand)
+	if err != nil {
+		return nil, err
+	}
+	report.Warnings = slices.Concat(g.warnings, report.Warnings)
+	if err := c.plan.Checks.CheckExcluded(); err != nil && !o.Check { // a check has not looked for replacements
+		return nil, err
+	}
+	report.addUnknown(c.plan.Input)
+	var v verifier.Verifier
+	defer v.Close()
+	asked, verified := c, &verifier.Report{Rows: withFailedQueries(nil, catalog, c.plan)}
+	if o.Check {
+		report.Changed = append(report.Changed, staleFiles(g.checkout, c)...)
+	} else if needsLocking(g, catalog, c) || g.Lock.Request.HasFacts && lockfile.HasTheirSide(ctx, o.Lock.Lockfile) {
+		if verified, c, err = settle(ctx, &g, &v, catalog, c); err != nil {
+			return nil, err
+		}
+	}
+	if err := checkWritable(ctx, g, c); err != nil {
+		return nil, err
+	}
+	report.Exclusions = exclusions(g, notLockedInHead(ctx, g, brokenConsumers(g, catalog, asked, c, verified.Rows)), buildtree.Fixture)
+	stillLocked, unused := reviewExcluded(ctx, g, c, catalog)
+	facts := factsAfter(g, c, verified.Facts)
+	report.Errors = slices.Concat(report.Errors, stillLocked, replacedOwnBuilds(g, c.plan, facts), topVersionFileStops(g, c.plan, facts))
+	verified.Rows = append(verified.Rows, unavailableRows(g)...)
+	report.addLocked(g.checkout, verified)
+	report.Diff = pendingChanges(g, c, nil, verified.Facts)
+	report.Warnings = slices.Concat(report.Warnings, unused, onlyH1Warnings(g.checkout, c.plan, verified.OnlyH1, report.Diff),
+		lostPlatformWarnings(g, report.Diff, verified.Facts), oldTerraformWarnings(g, c.plan, verified.Facts), unmatchedSigners(g, asked),
+		overruledWarnings(ctx, g, c, verified.Facts), lostUpgradeWarnings(g, c))
+	if !o.Check {
+		report.Warnings = slices.Concat(report.Warnings, deletionWarnings(ctx, g, deletedFiles(ctx, g, c)), c.plan.NotRecalled(),
+			templateNotes(g, verified.Facts))
+	}
+	report.IsFirst = isFirstGenerated(g)
+	report.Changes = pin.VersionChanges(report.Diff)
+	if changes := generate(g, c, verified.Facts, report); !o.Check {
+		warnings, err := write(ctx, g, c, verified, changes)
+		if err != nil {
+			return nil, err
+		}
+		report.Warnings = append(report.Warnings, warnings...)
+	}
+	report.complete(c.plan, g.rules.workspace.Workspace, g.rules.workspace.Summarize(ctx, c.plan.Report.NewRoots()))
+	if report.HasProblems && len(report.Exclusions) == 0 && lockInHead(ctx, g) == nil { // as for test data with an invalid BUILD file
+		report.Exclusions = []string{"# " + buildtree.Spell(buildtree.Fixture) + " DIRECTORY"}
+	}
+	return report, nil
+}
+
+func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathered, error) {
+	co, err := open(ctx, o.Options, mirrorJSON, !o.Check)
+	if err != nil {
+		return gathered{}, err
+	}
+	maps.Copy(co.facts, o.Modules)
+	o.Lock.Step("reading the workspace")
+	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: o.Check, Prune: o.Prune, Moves: o.Moves})
+	if err != nil {
+		return gathered{}, err
+	}
+	co.versions.loadTree(r.tree)
+	hasInvalidRules := len(r.workspace.Problems) > 0
+	if err := r.workspace.Read(ctx, co.remote()); err != nil {
+		return gathered{}, err
+	}
+	paths, writesLockFiles := r.workspace.Requirements()
+	var lockFiles []string
+	if writesLockFiles {
+		lockFiles = lockFilesOf(paths)
+	}
+	required := parseRequirements(co, paths, lockFiles)
+	r = r.forLocking(required.inWorkspace(co))
+	co.versions.load(required.directories(co)...)
+	co.versions.loadTree(r.tree)
+	problems := len(r.workspace.Problems)
+	if r.units, err = readUnits(ctx, co, r.tree, required, &r.workspace.Findings); err != nil {
+		return gathered{}, err
+	}
+	r.hasUnread = hasInvalidRules || r.units.HasUnreadLocks || len(r.workspace.Problems) > problems
+	s, err := findScope(ctx, co, r, syncCommand, required)
+	if err != nil {
+		return gathered{}, err
+	}
+	g, err := gather(ctx, co, r, s, pin.Upgrade{})
+	g.again = func() (gathered, error) {
+		o.templates, o.texts = r.units.Templates, co.texts
+		return gatherForSync(ctx, o, mirrorJSON)
+	}
+	return g, err
+}
+
+func lockFilesOf(paths []string) (files []string) {
+	for _, name := range paths {
+		if info, err := os.Stat(name); err == nil && !info.IsDir() {
+			name = filepath.Dir(name)
+		}
+		files = append(files, filepath.Join(name, lockFile))
+	}
+	return distinct(files)
+}
+
+// generate returns the changes of the generated files, and reports them with that of mirror_json.
+func generate(g gathered, c choice, verified fact.Facts, report *Report) []buildtree.Change {
+	if c.diff != "" {
+		report.Changed = append(report.Changed, g.mirror.name)
+		report.Diffs = append(report.Diffs, c.diff)
+	} else if record := recordAfter(g, c, verified); g.writes && !maps.Equal(g.record.file.Record, record) ||
+		g.record.lacks(record) || len(g.record.stray) > 0 {
+		report.Changed = append(report.Changed, g.record.name)
+	}
+	for _, d := range versionsDifferences(g, c) {
+		name := g.relative(d.File)
+		report.Changed = append(report.Changed, name)
+		if !g.writes {
+			report.Diffs = append(report.Diffs, fmt.Sprintf("--- %s\n+++ %[1]s\n%s\n", name, strings.Join(d.Lines, "\n")))
+		}
+	}
+	w := g.rules.workspace
+	report.Retained = withUnitEntries(w.Retained(), c.plan)
+	report.Kept = c.prunable()
+	changes := w.Generate()
+	// A check does not ask that Bazel ignores Terragrunt's caches, because earlier revisions did not write that. No Bazel 7 has facts.
+	if separating := tgunits.Separate(w.Tree, g.hasFacts, &w.Findings); g.writes {
+		changes = append(changes, separating...)
+	}
+	for _, change := range changes {
+		report.Changed = append(report.Changed, change.Path)
+		if !g.writes {
+			report.Diffs = append(report.Diffs, change.Diff())
+		}
+	}
+	return changes
+}

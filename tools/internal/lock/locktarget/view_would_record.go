@@ -1,0 +1,81 @@
+package locktarget
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only what is in use.
+type Forecast struct {
+	IsCovered   bool               // locking reads the directory, so its versions file counts
+	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
+	NeedsTip    []string           // the branches of which the directory would get the tip
+	InUse       tfversions.Blocks  // the current blocks of all directories
+	UnclearMove error              // with which it would ask whether the directory is one that is gone
+
+	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
+}
+
+// WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
+func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, dir string) (f Forecast, err error) {
+	o.optional = optional
+	if o.Lock.Request.MirrorJSON == "" {
+		return f, nil
+	}
+	target, err := readLockTarget(ctx, o)
+	if err != nil || len(target.Requirements) == 0 {
+		return f, err
+	}
+	g, err := gatherForLock(ctx, target, false)
+	if err != nil {
+		return f, err
+	}
+	for _, record := range g.input.Now.Book {
+		f.InUse = append(f.InUse, record.Parts().Where(tfversions.Block.IsCurrent)...)
+	}
+	f.OldestInUse = pin.OldestInUse(g.input)
+	isOfDir := func(consumer *pin.Consumer) bool { return consumer.IsRecorded() && consumer.LockDir() == dir }
+	if !slices.ContainsFunc(g.input.Consumers, isOfDir) { // as in an excluded directory, which asks at every command
+		return f, nil
+	}
+	c, err := predict(ctx, g)
+	if err != nil {
+		return f, err
+	}
+	for consumer, err := range c.plan.Checks.UnclearMoves {
+		if isOfDir(consumer) {
+			f.UnclearMove = err
+			break
+		}
+	}
+	f.IsCovered, f.Record = true, c.Book[dir]
+	for _, consumer := range c.plan.Consumers {
+		if isOfDir(consumer) {
+			f.NeedsTip = append(f.NeedsTip, newCatalog(g).JoinedBranches(c.plan, consumer)...)
+		}
+	}
+	return f, nil
+}
+
+// readLockTarget takes the lock target's attributes from its BUILD file, for a caller that Bazel has not given them to.
+func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
+	target := LockOptions{Options: o, MirrorJSON: filepath.Join(filepath.Dir(o.Lock.Lockfile), o.Lock.Request.MirrorJSON)}
+	co, err := open(ctx, o, target.MirrorJSON, false)
+	if err != nil {
+		return target, err
+	}
+	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: true, OnlyPins: true})
+	if err != nil {
+		return target, err
+	}
+	var writesLockFiles bool
+	if target.Requirements, writesLockFiles = r.workspace.WrittenRequirements(); writesLockFiles {
+		target.Lock.DependencyLocks = lockFilesOf(target.Requirements)
+	}
+	return target, nil
+}

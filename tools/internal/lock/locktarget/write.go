@@ -1,0 +1,59 @@
+package locktarget
+
+import (
+	"context"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+)
+
+// write changes the files, for the lock target and for sync. Each file is replaced whole, in an order that lets the next run repair
+// what a killed one has left:
+//
+//  1. The versions files, which decide the versions.
+//  2. mirror_json gets its lines and its record. The extension fetches the facts that those lack.
+//  3. The lockfile gets its facts, and then the .terraform.lock.hcl files their versions.
+//  4. The BUILD files get the new versions, which are locked by then.
+func write(ctx context.Context, g gathered, c choice, verified *verifier.Report, rules []buildtree.Change) (warnings []string, err error) {
+	editsLockfile := slices.ContainsFunc(verified.Edits, func(e verifier.Edit) bool { return e.Path == g.Lock.Lockfile })
+	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil {
+		defer server.KeepSpare(ctx)
+		server.ClearNotice()
+		if len(verified.Failures) == 0 {
+			server.NoteLock(headOf(ctx, g))
+		}
+		if editsLockfile {
+			err = server.PrepareEdit(ctx, g.Lock.Notice)
+		} else {
+			err = server.CheckStopped()
+		}
+		if err != nil {
+			warnings = append(warnings, err.Error())
+		}
+	}
+	var steps []func() error
+	for _, edit := range c.edits {
+		steps = append(steps, func() error { return edit.apply(g.checkout) })
+	}
+	for _, edit := range mirrorEdits(g, c, verified.Facts) {
+		steps = append(steps, func() error { return edit.stored.replace(edit.file) })
+	}
+	for _, edit := range verified.Edits {
+		steps = append(steps, edit.Apply)
+	}
+	steps = append(steps, func() error { return g.locks.restoreMarks(g.checkout) })
+	if len(rules) > 0 {
+		steps = append(steps, func() error { return g.rules.workspace.Write(rules) })
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return nil, err
+		}
+		if g.AfterWrite != nil {
+			g.AfterWrite()
+		}
+	}
+	return warnings, nil
+}

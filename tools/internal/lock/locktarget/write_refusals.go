@@ -1,0 +1,130 @@
+package locktarget
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+// The errors of checkWritable. Nothing is written after any of them.
+var (
+	ErrIgnoredVersions = errors.New("a .gitignore matches")
+	ErrDeletedVersions = errors.New("was deleted")
+	ErrDoubtful        = errors.New("the versions cannot be moved to " + tfversions.FileName + " files")
+)
+
+// checkWritable fails if writing a choice would lose versions.
+func checkWritable(ctx context.Context, g gathered, c choice) error {
+	if !g.writes || g.mirror.path == "" {
+		return nil
+	}
+	checks := []func(context.Context, gathered, choice) error{checkConvertible, checkFormerNotDeleted, checkNotDeleted, checkNotIgnored}
+	for _, check := range checks {
+		if err := check(ctx, g, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkConvertible fails if the former format names a directory that cannot be read. Only its code tells which entries it has.
+func checkConvertible(_ context.Context, g gathered, c choice) error {
+	var absent, invalid, causes []string
+	for dir := range g.input.Now.Converted {
+		if g.input.Absent[dir] {
+			absent = append(absent, dir)
+		} else if g.rules.hides(dir) && !g.input.IsDeleted(dir) {
+			invalid, causes = append(invalid, dir), append(causes, g.rules.workspace.Problems...)
+		}
+	}
+	for _, consumer := range c.plan.Consumers {
+		if consumer.Config != nil && !consumer.IsValid() && g.input.Now.Converted[consumer.LockDir()] && !g.input.IsDeleted(consumer.LockDir()) {
+			invalid, causes = append(invalid, consumer.LockDir()), append(causes, consumer.Config.Errors...)
+		}
+	}
+	switch {
+	case len(absent) > 0:
+		return fmt.Errorf("%w, because these directories are not checked out: %s.\nRun `%s` once in a full checkout with all submodules",
+			ErrDoubtful, abridged(absent), hub.LockCommand())
+	case len(invalid) > 0:
+		return fmt.Errorf("%s\n%w, because these locked directories cannot be read: %s.\n"+
+			"Repair them, or run `git stash`, `%s` and `git stash pop`. To drop the versions of a directory that you never deploy, add %s",
+			strings.Join(distinct(causes), "\n"), ErrDoubtful, abridged(invalid), hub.LockCommand(), shell.Word("--deleted="+invalid[0]))
+	}
+	return nil
+}
+
+// checkNotDeleted fails if HEAD has versions that only a deleted file held, and that the run would select anew.
+func checkNotDeleted(ctx context.Context, g gathered, c choice) error {
+	head, _ := git.At(g.dir, "HEAD")
+	if head == nil {
+		return nil
+	}
+	head.IsOffline = true
+	restore := func(name string) string {
+		return "To restore it, run:\n    " + shell.Words("git", "restore", "--source=HEAD", "--staged", "--worktree", ":/"+head.Path(name))
+	}
+	if len(g.mirror.text) == 0 {
+		text, _ := head.Read(ctx, g.mirror.name) // there may be no commit, or no such file
+		file, _ := mirrorjson.Parse(text)
+		hasRange := slices.ContainsFunc(slices.Collect(maps.Keys(file.Record)), func(key string) bool { return !fact.IsCommitKey(key) })
+		if len(file.Manual()) > 0 || hasRange && !file.IsFormer() {
+			return fmt.Errorf("%s %w or emptied, and has the only record of hand-written requirements or their versions. %s\n"+
+				"To drop those, write [] into the file", g.mirror.name, ErrDeletedVersions, restore(g.mirror.name))
+		}
+	}
+	var created []string
+	for _, edit := range c.edits {
+		if edit.old == nil {
+			created = append(created, edit.name)
+		}
+	}
+	if len(created) == 0 {
+		return nil
+	}
+	tree, _ := g.trees.Of(ctx, head) // what Git cannot supply is no evidence
+	texts, _ := head.ReadAll(ctx, tree, created)
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		file, _ := tfversions.Parse(name, texts[name], g.Lock.Request.Tool)
+		for key, had := range file {
+			dir := path.Join(path.Dir(name), key)
+			isSelectedAnew := func(b tfversions.Block) bool { return len(c.Book[dir].All().Of(b.Source)) > 0 }
+			if g.input.Now.Book[dir] == nil && !g.input.IsDeleted(dir) && had.Role != tfversions.SharedModule &&
+				slices.ContainsFunc(had.Blocks, isSelectedAnew) {
+				return fmt.Errorf("%s %w, but the code that it locks remains. %s\nTo select the versions anew, add %s",
+					name, ErrDeletedVersions, restore(name), shell.Word("--deleted="+dir))
+			}
+		}
+	}
+	return nil
+}
+
+// checkNotIgnored fails if other checkouts would not get a new file. If Git ignores mirror_json too, the workspace is not meant for Git.
+func checkNotIgnored(ctx context.Context, g gathered, c choice) error {
+	names := []string{g.mirror.name}
+	for _, edit := range c.edits {
+		if edit.old == nil {
+			names = append(names, edit.name)
+		}
+	}
+	if len(names) == 1 {
+		return nil
+	}
+	ignored, _ := git.Runner{Dir: g.dir}.Ignored(ctx, names...) // there may be no repository
+	if len(ignored) == 0 || slices.Contains(ignored, g.mirror.name) {
+		return nil
+	}
+	return fmt.Errorf("%w %s, so other checkouts would not have those versions. Add this line to the end of .gitignore, "+
+		"and run this command again:\n    !%s", ErrIgnoredVersions, abridged(ignored), tfversions.FileName)
+}
