@@ -15,12 +15,12 @@ const formerPackage = "internal/mirror/former"
 
 // mayImportFormer lists the packages that read such a file. All others know only the records of package tfversions.
 var mayImportFormer = []string{
-	"internal/mirror/gather",
-	"internal/targets/run/staging",
-	"internal/serve/records",
-	"internal/serve/served",
 	"internal/lock/history",
 	"internal/lock/locktarget",
+	"internal/mirror/gather",
+	"internal/serve/records",
+	"internal/serve/served",
+	"internal/targets/run/staging",
 }
 
 func TestFewPackagesImportFormer(t *testing.T) {
