@@ -62,9 +62,9 @@ func TestRestoredDirectoryHasTheVersionsOfItsCommit(t *testing.T) {
 func TestCopyHasTheVersionsOfItsOriginalAndAnotherID(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		copy, owner string
+		copy        string
 		isCommitted bool
-	}{"sorted last": {"qa", "dev", false}, "sorted first": {"ci", "dev", false}, "committed": {"ci", "ci", true}} {
+	}{"sorted last": {"qa", false}, "sorted first": {"ci", false}, "committed": {"ci", true}} {
 		t.Run(name, func(t *testing.T) {
 			w := newAheadTeam(t)
 			id, want := w.recordOf("dev").ID, map[string]string{"dev": "1.1.0", c.copy: "1.1.0", "prod": "1.0.0"}
@@ -77,7 +77,7 @@ func TestCopyHasTheVersionsOfItsOriginalAndAnotherID(t *testing.T) {
 			w.expectChanges(w.relock("--json"))
 			w.expectBoth(want)
 			for _, dir := range []string{"dev", c.copy} {
-				w.expectSame(dir+" has the id", dir == c.owner, w.recordOf(dir).ID == id)
+				w.expectSame(dir+" has the id", dir == "dev", w.recordOf(dir).ID == id)
 			}
 		})
 	}
