@@ -45,7 +45,7 @@ func (Seam) AddRecorded(lists map[string]pin.Lists, text []byte, moves pin.Moves
 	}
 }
 
-// RootsOf implements served.RootsFunc. The inventory knows those in other packages; the BUILD file is more recent.
+// RootsOf implements served.RootsFunc. The inventory knows the roots in other packages; the BUILD file is more recent.
 func RootsOf(workspace, dir string) map[string]pin.Lists {
 	roots := map[string]pin.Lists{}
 	recorded, _, _ := inventory.Read(workspace) // sync and the roots report a damaged file

@@ -1,4 +1,5 @@
-// Package history reads the versions that a workspace has in other commits.
+// Package history reads the versions that a workspace has in other commits, such as the sides of a merge or the base of a check. It reads
+// the lists of rules through buildfiles.Targets.
 package history
 
 import (
@@ -271,7 +272,7 @@ func committedDirectory(holder string) string {
 	return path.Clean(dir)
 }
 
-// directoriesOf returns those of the consumers' configurations and BUILD files.
+// directoriesOf returns the directories of the consumers' configurations and BUILD files.
 func directoriesOf(consumers []*pin.Consumer) []string {
 	dirs := map[string]bool{}
 	for _, c := range consumers {

@@ -10,6 +10,9 @@
 //
 // Steps 3 and 4 repeat. The comment in settle.go says why each of their loops exists, and why it ends.
 //
+// The rules of the optional targets are read and written through the buildfiles.Targets that the caller passes. Sync belongs to those
+// targets, but sync.go and report_sync.go stay here, because they use the private types of every step.
+//
 // To learn which versions are locked and written, you can skip the report_*.go files, which are nearly half of the package. They decide
 // what the user is told, and whether the run counts as failed, but they change no version and no file of the checkout. The view*.go files
 // answer --tree, --why, --sbom and the wrapper's --locked from the stored files, and write nothing either.

@@ -65,7 +65,7 @@ type scope struct {
 	consumers       []*pin.Consumer
 	patterns        buildtree.Patterns // that mirror_json gathers
 	dependencyLocks []string           // the lock files of the requirements, unless their rules are hidden
-	lockPaths       map[string]string  // those of consumers as the lock target names them, by directory
+	lockPaths       map[string]string  // the lock files as the lock target names them, by directory
 	locks           locksOf            // so far; gather completes them, and gives them to the consumers
 	warnings        []string
 }

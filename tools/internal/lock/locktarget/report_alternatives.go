@@ -50,7 +50,7 @@ func additionOf(c *pin.Consumer, use pin.Use) addition {
 	return addition{c.Name(), use.Source, use.Version}
 }
 
-// alternatives looks at the versions that a lock adds to directories. Sync reports those of targets, as pin.FirstPin.
+// alternatives looks at the versions that a lock adds to directories. Sync reports those of root targets, as pin.FirstPin.
 func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
 	if plan.HandWritten {
 		return nil

@@ -4,5 +4,5 @@
 // A unit is evaluated (evaluate.go). For what stays unknown, only its literal source counts, and a text search tells which providers it
 // may generate (included.go). The units of stack files are evaluated as if they existed (stacks.go).
 //
-// Code belongs here if it concerns Terragrunt alone. It needs only the tree, and none of the other steps.
+// Code belongs here if it concerns Terragrunt alone. Of the area lock, it imports only buildtree.
 package tgunits

@@ -427,7 +427,7 @@ func (u *unit) onlyLocked() *config.Directory {
 	return &config.Directory{Locked: u.source.Lock.Versions()}
 }
 
-// consumer returns that of a unit whose source requires what was read.
+// consumer returns the pin.Consumer of a unit whose source requires what was read.
 func (u *unit) consumer(t *buildtree.Tree, read *config.Directory, scope pin.Scope) *pin.Consumer {
 	known := pin.Unit{HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool)}
 	if u.generated != nil {

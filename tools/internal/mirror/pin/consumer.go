@@ -215,7 +215,7 @@ func (c *Consumer) fixedByComment(branch string) *Consumer {
 	return nil
 }
 
-// follows reports whether t is a root that uses the versions of its directory.
+// follows reports whether c is a root that uses the versions of its directory.
 func (c *Consumer) follows() bool { return c.Module != nil && !c.Listed }
 
 // servesUnlisted reports whether a directory decides for a rule that gets the whole mirror.
@@ -347,7 +347,7 @@ func (c *Consumer) mayRequireMore() bool {
 	return len(c.Config.Unknown)+len(c.Config.Warnings) > 0 || c.Config.HasUnresolved()
 }
 
-// knowsAllOfLock reports whether t is a directory with a tracked lock file, and all that may need a provider in that file is known.
+// knowsAllOfLock reports whether c is a directory with a tracked lock file, and all that may need a provider in that file is known.
 func (c *Consumer) knowsAllOfLock() bool {
 	switch {
 	case c.IsRoot, !c.IsValid(), c.Unit != nil:

@@ -46,7 +46,7 @@ func (s *State) replacedVersion(c *Consumer, use Use, had []string) string {
 // had the versions of the directory.
 func (s *State) ranAsDirectory(c *Consumer, now *State) bool {
 	switch {
-	case c.Module == nil: // t is not the root of a directory that sync manages
+	case c.Module == nil: // c is not the root of a directory that sync manages
 		return false
 	case s.lacks(c.Dir): // the directory itself is new
 		return false
@@ -54,7 +54,7 @@ func (s *State) ranAsDirectory(c *Consumer, now *State) bool {
 		return true
 	}
 	hasWrittenRoot := slices.ContainsFunc(c.Module.Roots, now.knowsRule)
-	return !hasWrittenRoot // t is only the root that sync would write
+	return !hasWrittenRoot // c is only the root that sync would write
 }
 
 // ofGoneRoots returns the version with which a new root is compared. Nothing says which root it continues, so every root that is gone is a

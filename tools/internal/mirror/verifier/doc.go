@@ -1,5 +1,5 @@
-// Package verifier is the verifier. It confirms the versions that package pin has chosen, and works out what MODULE.bazel.lock and the
-// .terraform.lock.hcl files should hold. It writes nothing: [Verifier.Verify] returns the edits, or in a check the differences.
+// Package verifier confirms the versions that package pin has chosen, and works out what MODULE.bazel.lock and the .terraform.lock.hcl
+// files should hold. It writes nothing: [Verifier.Verify] returns the edits, or in a check the differences.
 //
 // # What verifying guarantees
 //
@@ -95,5 +95,5 @@
 // In this package, "the lock file" is MODULE.bazel.lock, and a "dependency lock" is a .terraform.lock.hcl. A "release" is one version of a
 // provider, and "choosing" is the work of package pin, which precedes each run.
 //
-// To follow a provider from tf.download to this package, see docs/contributing/architecture.md.
+// To follow a provider from the lock target through this package, see docs/contributing/architecture.md.
 package verifier

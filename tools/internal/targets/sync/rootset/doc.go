@@ -9,5 +9,5 @@
 //  6. UpdateInventory records the roots as they are written, and reports the states that they have left.
 //
 // Code belongs here if it changes which roots exist, or an attribute of one. What a run must agree on, such as the comparison of roots or
-// the address of a state, belongs in the area model.
+// the address of a state, belongs in targets/model.
 package rootset

@@ -32,7 +32,7 @@ func isStatic(t *buildtree.Tree, d *buildtree.Directory) bool {
 		!slices.ContainsFunc(d.Read.Local, func(c config.Call) bool { return t.Dirs[c.Dir] != nil && t.Dirs[c.Dir].IsCustom })
 }
 
-// setPackages sets providers and remote_modules of a rule for a target of the module in d. old is the existing rule or nil.
+// setPackages sets providers and remote_modules of the rule of a consumer of the module in d. old is the existing rule or nil.
 func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, consumer *pin.Consumer, retained []string) {
 	previous := buildtree.AttrStrings(old, "providers")
 	providers, modules := append(p.providers(consumer, previous), retained...), []string{}
@@ -59,7 +59,7 @@ func (p packageLister) setPackages(r, old *rule.Rule, d *Dir, consumer *pin.Cons
 	buildtree.SetList(r, old, "remote_modules", buildtree.List{Values: modules})
 }
 
-// providers returns the entries for the versions of a target.
+// providers returns the entries for the versions of a consumer.
 func (p packageLister) providers(consumer *pin.Consumer, previous []string) (entries []string) {
 	for a := range consumer.Config.Constraints {
 		name := a.Short(p.tool)
