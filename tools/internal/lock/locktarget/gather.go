@@ -21,7 +21,7 @@ import (
 
 // rules are the BUILD files of a checkout.
 type rules struct {
-	workspace *listing // nil if no BUILD file lists versions, or is going to
+	workspace *listing // the optional targets' rules; nil if no BUILD file lists versions, or is going to
 	resolved  []string // files that had conflicts
 	hasUnread bool     // one of them, or a mirror_json file that is not ours, cannot be read
 	warnings  []string

@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
-// This file gives a version to a use whose directory has no current block for it. Nothing here reads Git's history.
+// This file gives a version to a use whose directory has no current block for it. Its only input from Git's history is Input.OfAbsent.
 
 // place is a source in a directory.
 type place struct{ holder, source string }
