@@ -13,8 +13,8 @@ import (
 )
 
 // maxRepeatedCalls is how many calls a root module may reach again with other values. Values can multiply with each level of modules.
-// 130 calls with different versions, of a module with 20 calls, repeat about 2,600.
-const maxRepeatedCalls = 5_000
+// Three levels of 20 calls with different versions repeat about 8,400. In a remote package, twelve levels of two repeat about 12,300.
+const maxRepeatedCalls = 20_000
 
 // readings are those of a module with a computed source or version in it or below it. Other arguments may lead such a module to other
 // requirements, so it is read once for each combination of the values that those expressions use.

@@ -43,6 +43,7 @@ func TestDoubledCallsAboveAComputedVersion(t *testing.T) {
 		"few values":       {slices.Repeat([]int{2}, 7), distinct, computed, 128, 0},
 		"130 calls of 20":  {[]int{130, 20}, passed, computed, 1, 0},
 		"130 values":       {[]int{130, 10}, distinct, computed, 1300, 0},
+		"8,000 values":     {[]int{20, 20, 20}, distinct, computed, 8000, 0},
 		"a default":        {thirtyLevels, none, computed, 1, 0},
 		"one value":        {thirtyLevels, passed, computed, 1, 0},
 		"an unknown value": {thirtyLevels, unknown, computed, 0, 0},
