@@ -21,11 +21,15 @@ type callHistory struct {
 	consumer *Consumer
 }
 
-// leftBlock returns the block that a call had before its source or constraint was edited. It looks for one only if the directory has
-// several versions of the module, before or after.
-func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok bool) {
+// mayHideEdit reports whether the directory's blocks have changed, and have several versions of a call's module, before or after.
+func (h callHistory) mayHideEdit(call config.RemoteCall) bool {
 	dir := h.consumer.LockDir()
-	if len(h.blocks(h.from, call))+len(h.blocks(h.to, call)) <= 2 || h.from.Book[dir].Parts().Equal(h.to.Book[dir].Parts()) {
+	return len(h.blocks(h.from, call))+len(h.blocks(h.to, call)) > 2 && !h.from.Book[dir].Parts().Equal(h.to.Book[dir].Parts())
+}
+
+// leftBlock returns the block that a call had before its source or constraint was edited.
+func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok bool) {
+	if !h.mayHideEdit(call) {
 		return b, false
 	}
 	if former, ok := h.formerArguments(call); ok && !isSameCall(former, argumentsOf(call)) {
@@ -36,7 +40,7 @@ func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok b
 
 // leftVersions returns the versions that edited calls had, of those that share the site of a use.
 func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
-	if use.Kind != Module {
+	if use.Kind != Module || !h.mayHideEdit(use.Call) { // searching the uses for each use would make every lock quadratic
 		return nil
 	}
 	listed := h.from.listed(h.consumer, use) // a consumer's list takes precedence over its blocks
