@@ -133,7 +133,7 @@ func TestErrorsKeepTheirPlacesApart(t *testing.T) {
 		t.Fatalf("the errors %q have the gist %q; the others have %q and %q", a.Errors, a.GistOfErrors(), b.GistOfErrors(), c.GistOfErrors())
 	}
 	want := "infra/" + a.Errors[0]
-	if a.PrefixErrors("infra"); a.Errors[0] != want {
+	if a.PrefixPaths("infra"); a.Errors[0] != want {
 		t.Errorf("got %q, want %q", a.Errors[0], want)
 	}
 }

@@ -78,14 +78,7 @@ func (t *Tree) ReadModules(remote config.RemoteFunc) {
 
 // SetRead gives a module its configuration, with paths relative to the workspace.
 func (t *Tree) SetRead(d *Directory, read *config.Directory) {
-	base := path.Dir(t.MirrorJSON)
-	for i, call := range read.Local {
-		read.Local[i].File, read.Local[i].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
-	}
-	read.PrefixErrors(base)
-	for i, p := range read.Paths {
-		read.Paths[i].File, read.Paths[i].Name = path.Join(base, p.File), path.Join(base, p.Name)
-	}
+	read.PrefixPaths(path.Dir(t.MirrorJSON))
 	d.Read = read
 	t.ignoreOutputs(d)
 }
