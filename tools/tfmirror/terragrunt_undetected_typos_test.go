@@ -6,14 +6,21 @@ import "testing"
 // would get newer ones.
 func TestUndetectedTypoLosesNoVersion(t *testing.T) {
 	const unit = "prod/terragrunt.hcl"
+	fromTemplate := generates(`${templatefile("../versions.tpl", {})}` + "\n")
 	for name, edit := range map[string]struct{ text, right, typo, directive string }{
 		"block":           {text: unitOf("../library"), right: "terraform", typo: "terrafrom"},
 		"attribute":       {text: unitOf("../library"), right: "source", typo: "sorce"},
 		"generated block": {text: generates(needs("widget", "~> 1.0", "net", "~> 1.0")), right: "generate", typo: "genrate"},
+		"outside":         {text: unitOf("${get_repo_root()}/library"), right: "/library", typo: "/../library"},
+		"unknown value":   {text: unitOf("../library"), right: "library", typo: `${get_env("A") == "" ? local.a : "a"}`},
+		"templatefile":    {text: fromTemplate, right: "versions.tpl", typo: "mistyped.tpl"},
 		"listed":          {text: unitOf("../library"), right: "library", typo: "${local.library}", directive: "# tf:terragrunt listed\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newTrialTeam(t, "terragrunt.hcl", edit.text)
+			w := newTrialTeam(t, "terragrunt.hcl", unitOf("../library"))
+			w.write("versions.tpl", w.read("library/main.tf"))
+			w.write("mistyped.tpl", w.read("library/main.tf")+"# ${nmae}\n")
+			w.write(unit, edit.text)
 			w.write("prod/BUILD.bazel", edit.directive)
 			w.relock("--upgrade", "--root=//dev")
 			w.commit()
@@ -51,5 +58,13 @@ func TestUndetectedTypoInAStackLosesNoVersion(t *testing.T) {
 
 			w.expectUnit(prodUnit, ">= 1.0", "2.0.0")
 		})
+	}
+}
+
+func TestTypoInAGeneratedCallIsDetected(t *testing.T) {
+	w := newTrialTeam(t, "terragrunt.hcl", generates(callLibrary))
+	w.commit()
+	for _, typo := range []string{"../libary", "../${local.library}"} {
+		w.expectTypoFails("prod/terragrunt.hcl", "../library", typo)
 	}
 }
