@@ -43,6 +43,26 @@ func TestIgnoredVersionsFileIsNotWritten(t *testing.T) {
 	w.expect("prod", "widget:1.1.0")
 }
 
+// Git makes no exception for a file in an ignored directory.
+func TestForcedDirectoryKeepsItsVersionsInTheTopFile(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write(".gitignore", "/out/\n")
+	for _, dir := range []string{"prod", "out/forced"} {
+		w.root(dir, "widget", "~> 1.0")
+	}
+	w.git("add", "--force", "out/forced")
+	w.relock()
+	w.commit()
+	w.expectSame("tracked", tfversions.FileName+"\n"+prodVersions, w.git("ls-files", "*"+tfversions.FileName))
+
+	w.git("clean", "-fdX", "out")
+	w.publish("widget", "1.1.0")
+	w.upgrade("widget", "--root=//prod")
+	w.lock(0, "--check", "--base=HEAD")
+	w.expect("prod", "widget:1.1.0")
+	w.expect("out/forced", "widget:1.0.0")
+}
+
 func TestVersionsFileWithoutConfiguration(t *testing.T) {
 	w := newTrialTeam(t, "main.tf", needs("widget", "~> 1.0")+localBackend)
 	w.upgrade("widget", "--root=//prod")

@@ -44,6 +44,7 @@ func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book
 		}
 	}
 	chooser := roleChooser{gathered: g, stacks: stackFiles(g), consumers: map[string][]*pin.Consumer{}, submodules: git.Submodules(g.dir)}
+	chooser.ignored = ignoredDirectories(ctx, g, book)
 	chooser.hasInvalid = len(g.input.Absent) > 0
 	for _, c := range plan.Consumers {
 		if c.Config != nil && !c.IsRoot {
@@ -118,7 +119,24 @@ type roleChooser struct {
 	stacks     map[string]string
 	consumers  map[string][]*pin.Consumer // by directory, without roots
 	submodules []string
+	ignored    []string
 	hasInvalid bool // a directory cannot be read or is not checked out, so it may call any module
+}
+
+// ignoredDirectories returns the directories with a new record that Git ignores as a whole. Their code was added with --force, and no
+// line in a .gitignore can make an exception for a file there. If mirror_json is ignored too, the workspace is not meant for Git.
+func ignoredDirectories(ctx context.Context, g gathered, book tfversions.Book) []string {
+	dirs := slices.DeleteFunc(slices.Collect(maps.Keys(book)), func(dir string) bool {
+		return g.records.files[g.records.homes[dir]] != nil || dir == "." || !filepath.IsLocal(dir)
+	})
+	if len(dirs) == 0 {
+		return nil
+	}
+	ignored, _ := git.Runner{Dir: g.dir}.MatchedByIgnore(ctx, append(dirs, g.mirror.name)...) // there may be no repository
+	if slices.Contains(ignored, g.mirror.name) {
+		return nil
+	}
+	return ignored
 }
 
 // choose returns the directory of the file for a record, and its role there.
@@ -144,7 +162,7 @@ func (c roleChooser) choose(dir string, r *tfversions.Record) (home string, role
 // cannotHaveFile reports whether a new file could not be committed in a directory, or would change a plan.
 func (c roleChooser) cannotHaveFile(dir string) bool {
 	isInSubmodule := func(submodule string) bool { return fsutil.IsWithin(fsutil.Absolute(c.dir, submodule), c.abs(dir)) }
-	if !filepath.IsLocal(dir) || slices.ContainsFunc(c.submodules, isInSubmodule) {
+	if !filepath.IsLocal(dir) || slices.ContainsFunc(c.submodules, isInSubmodule) || slices.Contains(c.ignored, dir) {
 		return true
 	}
 	file := c.abs(path.Join(dir, tfversions.FileName))
