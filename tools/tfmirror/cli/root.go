@@ -157,10 +157,17 @@ func execute(ctx context.Context, env *environment) int {
 	if !errors.As(err, &failed) {
 		failed = &failure{codeInput, err} // cobra's own errors are about usage
 	}
-	if message := strings.TrimSpace(failed.Error()); message != "" && ctx.Err() == nil {
-		fmt.Fprintln(env.stderr, "tfmirror: "+printable.Lines(env.paths.relative(message)))
+	if ctx.Err() == nil {
+		env.printError(failed.Error())
 	}
 	return failed.code
+}
+
+// printError writes a message of several lines to standard error, unless it is empty.
+func (env *environment) printError(message string) {
+	if message = strings.TrimSpace(message); message != "" {
+		fmt.Fprintln(env.stderr, "tfmirror: "+printable.Lines(env.paths.relative(message)))
+	}
 }
 
 // runCommand finds out whether a Bazel target was started, and executes its arguments, or those of the command line.
