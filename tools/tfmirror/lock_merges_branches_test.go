@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/records"
@@ -34,7 +35,8 @@ func (h *mergeHistory) followsBranch(dir string) bool {
 	files, err := filepath.Glob(h.path(dir + "/*"))
 	h.must(err)
 	return dir != "" && slices.ContainsFunc(files, func(file string) bool {
-		return strings.Contains(h.read(dir+"/"+filepath.Base(file)), sharedRepository)
+		name := filepath.Base(file) // the versions file still has the block of a removed call
+		return name != tfversions.FileName && strings.Contains(h.read(dir+"/"+name), sharedRepository)
 	})
 }
 

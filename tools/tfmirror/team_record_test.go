@@ -2,11 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"regexp"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -40,8 +44,26 @@ func (w *team) loseLockfile(l loss) {
 	}
 	w.helper(0, w.manifest(), w.lockCommand()...)
 	w.expectSame("--tree after the loss of the lockfile", before, w.trees())
-	w.expectSame("providers.json after the loss of the lockfile", stored["providers.json"], w.read("providers.json"))
+	w.expectSame("providers.json after the loss of the lockfile",
+		w.withoutPlainNames(stored["providers.json"]), w.withoutPlainNames(w.read("providers.json")))
 	w.restore(stored)
+}
+
+// withoutPlainNames returns a providers.json in which each line of a Git ref has its commit. A restored lock file may have one commit under
+// the ref's plain name, which selects nothing.
+func (w *team) withoutPlainNames(text string) string {
+	file, err := mirrorjson.Parse([]byte(text))
+	w.must(err)
+	record := maps.Clone(file.Record)
+	for i, line := range file.Packages {
+		source, err := module.ParseSource(line.Module, provider.Terraform)
+		if key := fact.ModulePackageKey(source.Package); err == nil && record[key] != "" {
+			file.Packages[i].Module = module.AtCommit(line.Module, record[key])
+			delete(file.Record, key)
+		}
+	}
+	file.Packages = mirrorjson.Distinct(file.Packages)
+	return string(file.Format())
 }
 
 // trees returns what --tree shows.
