@@ -13,7 +13,7 @@ import (
 // what a killed one has left:
 //
 //  1. The versions files, which decide the versions.
-//  2. mirror_json gets its lines and its record. The extension fetches the facts that those lack.
+//  2. mirror_json gets its lines and its record. If the run ends here, the extension fetches the facts that those lack.
 //  3. The lockfile gets its facts, and then the .terraform.lock.hcl files their versions.
 //  4. The BUILD files get the new versions, which are locked by then.
 func write(ctx context.Context, g gathered, c choice, verified *verifier.Report, rules []buildtree.Change) (warnings []string, err error) {
