@@ -250,7 +250,7 @@ func (a *adoption) adopt() {
 	out := c.lock(code)
 	c.lock(code, "--check", "--base=HEAD")
 	for _, l := range a.locks {
-		if mayChange := c.lockFiles && !a.stops(l); !mayChange && c.git("status", "--short", l.dir) != "" {
+		if mayChange := c.lockFiles && !a.stops(l); !mayChange && c.git("status", "--short", l.dir+"/"+stage.LockFile) != "" {
 			a.Errorf("%s: locking has changed the file", l.dir)
 		}
 		switch o := a.run(l.dir); {
