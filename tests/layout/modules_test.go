@@ -2,6 +2,9 @@ package layout
 
 import (
 	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
 	"testing"
 
 	"golang.org/x/mod/modfile"
@@ -57,4 +60,15 @@ func TestEncoderStaysFrozen(t *testing.T) {
 		}
 	}
 	t.Errorf("go.mod must replace %s with %s, or the checksums of users' archives change", name, want)
+}
+
+// client.trustFile adds SSL_CERT_FILE to the authorities of macOS and Windows. A Go that retires this setting needs another way.
+func TestCertificateFileDoesNotReplaceTheSystems(t *testing.T) {
+	info, _ := debug.ReadBuildInfo()
+	isKept := func(s debug.BuildSetting) bool {
+		return s.Key == "DefaultGODEBUG" && strings.Contains(s.Value, "x509sslcertoverrideplatform=0")
+	}
+	if !slices.ContainsFunc(info.Settings, isKept) {
+		t.Errorf("got the build settings %v; see the godebug line of go.mod", info.Settings)
+	}
 }

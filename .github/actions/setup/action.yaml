@@ -9,7 +9,7 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: 1.26.x
+        go-version: 1.27.x
         check-latest: true
     - name: Prepare Ubuntu
       # AppArmor denies the user namespaces that Bazel's sandbox and the tests without a network need.

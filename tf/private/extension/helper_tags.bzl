@@ -5,7 +5,7 @@ visibility(["//tf/..."])
 cached = tag_class(
     attrs = {
         "go": attr.string(
-            doc = "The Go version that built the binaries, such as `go1.26.8`. Only this version can fill the cache.",
+            doc = "The Go version that built the binaries, such as `go1.27.5`. Only this version can fill the cache.",
             mandatory = True,
         ),
         "sha256": attr.string_dict(

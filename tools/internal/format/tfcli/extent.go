@@ -1,6 +1,10 @@
 package tfcli
 
-import "rules_tf_mirror/tools/internal/support/lazyregexp"
+import (
+	"encoding/json"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
 
 // Extent marks the plans that concern a root as a whole. Code that has lost its state gives one, as does code that has got the
 // state of another root.
@@ -20,7 +24,7 @@ func (s State) Prior() Prior {
 	prior := Prior{Empty: s.IsEmpty()}
 	for _, resource := range s.Resources {
 		var instances []struct{}
-		if resource.Mode == "managed" && unmarshalState(resource.Instances, &instances) == nil {
+		if resource.Mode == "managed" && json.Unmarshal(resource.Instances, &instances) == nil {
 			prior.Objects += len(instances)
 		}
 	}

@@ -3,6 +3,7 @@ package tfcli
 import (
 	"archive/zip"
 	"bytes"
+	"encoding/json"
 	"io/fs"
 	"path"
 	"slices"
@@ -121,7 +122,7 @@ func readFlags(message []byte) (names []string) {
 func readPrior(archive *zip.Reader) (stored State, prior Prior) {
 	read := func(name string) (s State) {
 		text, _ := fs.ReadFile(archive, name)
-		_ = unmarshalState(text, &s) // a missing one is empty
+		_ = json.Unmarshal(text, &s) // a missing one is empty
 		return s
 	}
 	refreshed := read("tfstate")

@@ -2,6 +2,7 @@ package tfcli
 
 import (
 	"archive/zip"
+	"encoding/json"
 	"io/fs"
 )
 
@@ -18,7 +19,7 @@ func ReadPlanStates(file string) (both State, err error) {
 			return both, err
 		}
 		var state State
-		if err := unmarshalState(text, &state); err != nil {
+		if err := json.Unmarshal(text, &state); err != nil {
 			return both, err
 		}
 		both.Resources = append(both.Resources, state.Resources...)

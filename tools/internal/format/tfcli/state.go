@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	fastjson "github.com/go-json-experiment/json/v1"
-
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -40,12 +38,9 @@ type Output struct {
 // ReadState reads a state file. A missing or invalid one is empty.
 func ReadState(file string) (s State) {
 	text, _ := os.ReadFile(file)
-	_ = unmarshalState(text, &s)
+	_ = json.Unmarshal(text, &s)
 	return s
 }
-
-// unmarshalState is json.Unmarshal, five times as fast. A plan reads its state three times, and a state may have many megabytes.
-func unmarshalState(text []byte, into any) error { return fastjson.Unmarshal(text, into) }
 
 // IsEmpty reports whether the state is known to have neither resources nor outputs.
 func (s State) IsEmpty() bool {

@@ -8,7 +8,7 @@ import (
 )
 
 // trustFile makes a transport accept the authorities of a PEM file, SSL_CERT_FILE, besides those of the system. On Linux
-// Go reads that variable itself, on macOS and Windows it does not. A file that cannot be read changes nothing, as there.
+// Go reads that variable itself, on macOS and Windows it does not; see go.mod. A file that cannot be read changes nothing.
 func trustFile(transport *http.Transport, path string) {
 	if path == "" {
 		return
