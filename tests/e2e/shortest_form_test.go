@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -106,7 +107,7 @@ func checkShortStanzas(p *project) {
 	p.wantSilence()
 
 	p.write("qa/main.tf", p.read("prod/main.tf"))
-	p.fail([]string{"acme/demo: 1.0.0, 1.1.0"}, "run", underMirror("terraform -chdir=qa init")...)
+	p.fail([]string{"acme/demo", "1.0.0, 1.1.0"}, "run", underMirror("terraform -chdir=qa init")...)
 	p.setDown(false)
 	p.reg.Host("github.com").SetDown(false)
 	p.lock(1, []string{"qa"}, "--check", "--base", base)
@@ -242,18 +243,23 @@ func checkFrozenPins(p *project) {
 	p.write("MODULE.bazel", strings.Replace(p.read("MODULE.bazel"), "MODULE_DIR", moduleDir, 1)+helper)
 	base := p.commitAbove()
 	tree := func() string { return p.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--tree").Stdout }
+	evidence := func() map[string]map[string]any { // the versions files replace the selections
+		facts := p.facts()
+		maps.DeleteFunc(facts, func(key string, _ map[string]any) bool { return strings.Contains(key, "resolve/") })
+		return facts
+	}
 	p.reg.Reset()
-	facts, versions := p.facts(), tree()
+	facts, versions := evidence(), tree()
 	p.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base", base)
 	p.git("diff", "--exit-code")
 
 	p.lock(0, nil)
 	p.lock(0, nil, "--check", "--base", base)
-	if diff := cmp.Diff(facts, p.facts()) + cmp.Diff(versions, tree()); diff != "" || !strings.Contains(versions, "3.1.0") {
+	if diff := cmp.Diff(facts, evidence()) + cmp.Diff(versions, tree()); diff != "" || !strings.Contains(versions, "3.1.0") {
 		p.t.Errorf("the lock has changed (-before +after):\n%s\n%s", diff, versions)
 	}
-	if text := p.read("providers.json"); !strings.Contains(text, `"locked": "module/resolve/`) {
-		p.t.Errorf("providers.json records no selection:\n%s", text)
+	if text := p.read("prod/locked.tfversions"); !strings.Contains(text, `"3.1.0"`) || !strings.Contains(text, `"1.0.0"`) {
+		p.t.Errorf("prod's file lacks its versions:\n%s", text)
 	}
 	p.wantSilence()
 }

@@ -40,8 +40,6 @@ const withTrackedFiles = "sync and tracked lock files"
 // secondCall is another call of net, with its own constraint.
 const secondCall = "second"
 
-var otherCall = map[string]string{"net": secondCall, secondCall: "net"}
-
 // rootSource is a provider or a module call of a root.
 type rootSource struct{ root, name string }
 
@@ -225,10 +223,7 @@ func (s *sequence) expectReported(before pinned, cause pin.Cause, reports ...str
 	s.Helper()
 	want, got := map[string]bool{}, map[string]bool{}
 	for at, version := range s.now {
-		// One block stands for both calls. If an edit takes one of them off that version, the directory has only gained another.
-		isShared := func(uses pinned) bool { return uses[rootSource{at.root, otherCall[at.name]}] == before[at] }
-		isGain := cause == pin.ByConstraint && isShared(before) && isShared(s.now)
-		if old := before[at]; old != "" && old != version && !isGain {
+		if old := before[at]; old != "" && old != version {
 			want[fmt.Sprint(at.root, " ", sourceNamed(at.source()), " ", old, " ", version, " ", cause)] = true
 		}
 	}
