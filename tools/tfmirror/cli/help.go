@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
@@ -73,7 +74,18 @@ func printHelp(cmd *cobra.Command, usage string) {
 // optionalValue matches how pflag shows one, as in `--upgrade SOURCE[=all]`. Users cannot type that: the value needs its equals sign.
 var optionalValue = lazyregexp.New(` ([A-Z]+)\[=\S+\]`)
 
+// plainSwitch is a Boolean flag that pflag shows by its name alone, without [=true|false].
+type plainSwitch struct{ pflag.Value }
+
+func (plainSwitch) Type() string     { return "boolfunc" }
+func (plainSwitch) IsBoolFlag() bool { return true }
+
 func flagUsages(cmd *cobra.Command) string {
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Value.Type() == "bool" {
+			flag.Value = plainSwitch{flag.Value}
+		}
+	})
 	text := cmd.Flags().FlagUsagesWrapped(helpWidth)
 	for _, match := range optionalValue.FindAllStringSubmatch(text, -1) {
 		text = strings.Replace(text, match[0], fmt.Sprintf("%-*s", len(match[0]), "[="+match[1]+"]"), 1)

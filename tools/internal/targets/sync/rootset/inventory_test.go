@@ -10,7 +10,6 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/sync/rootset"
-	"rules_tf_mirror/tools/internal/targets/sync/workspacetest"
 	. "rules_tf_mirror/tools/internal/targets/sync/workspacetest"
 )
 
@@ -83,7 +82,7 @@ func TestBrokenInventoryStopsSync(t *testing.T) {
 	for text, want := range map[string]error{"{": inventory.ErrInvalid, `{"version": 2, "roots": {}}`: inventory.ErrNewer} {
 		c := Deployed(t, ByPath, InBucket, "db")
 		c.Write(Files{inventory.FileName: text})
-		if _, err := workspacetest.Load(t.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.Terraform}); !errors.Is(err, want) {
+		if _, err := Load(t.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.Terraform}); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", text, err, want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
-	"rules_tf_mirror/tools/internal/targets/sync/workspacetest"
 	. "rules_tf_mirror/tools/internal/targets/sync/workspacetest"
 )
 
@@ -71,7 +70,7 @@ func TestTofuBackendWithVariables(t *testing.T) {
 		"app/main.tf":     StateAt("app") + Reads("db", `"db/${tofu.workspace}"`),
 		"app/BUILD.bazel": Directive + "envs=prod workspace={env}\n",
 	})
-	w, err := workspacetest.Load(t.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.OpenTofu})
+	w, err := Load(t.Context(), buildfiles.Options{Dir: c.Dir, Tool: provider.OpenTofu})
 	Check(t, err)
 	Check(t, w.Read(t.Context(), nil))
 	if got := w.Links(); !slices.Equal(got, []string{"//app:prod reads //db:prod"}) || len(w.Errors) != 1 {
