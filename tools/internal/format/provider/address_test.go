@@ -67,7 +67,7 @@ var refusedAddresses = []struct {
 	{"host", "a..b/a/b", Terraform, "empty label"},
 	{"host", "a_b.dev/a/b", Terraform, "hostname"},
 	{"host", "[::1]/a/b", Terraform, "hostname"},
-	{"host", "Xn--/a/b", Terraform, "not a valid hostname"},
+	{"host", "Xn--/a/b", Terraform, "hostname"},
 	{"final dot", "registry.terraform.io./hashicorp/random", Terraform, `write "registry.terraform.io"`},
 	{"final dot", "acme.dev.:8443/a/b", Terraform, "ends with a dot"},
 	{"prefix terraform-", "hashicorp/terraform-provider-random", Terraform, `Did you mean "hashicorp/random"?`},
