@@ -1,5 +1,6 @@
 """What a root module deploys or runs: `tfvars_deps`, `tfvars_contents`, `before_apply`, and the files that `env` names."""
 
+load(":files.bzl", "without_versions")
 load(":launcher.bzl", "executable_of", "runfile")
 load(":layout.bzl", "claim", "directory_for", "place", "place_list")
 
@@ -90,9 +91,12 @@ def _executable(layout, target, file, artifacts):
     }
     return params, runfiles
 
+def _files_of(target):
+    return without_versions(target[DefaultInfo].files.to_list())
+
 def _file_of(ctx, target):
     """The file whose path is the value of a variable."""
-    files = target[DefaultInfo].files.to_list()
+    files = _files_of(target)
     return files[0] if len(files) == 1 else executable_of(ctx, "tfvars_deps", target)
 
 def _place_for(layout, target, file):
@@ -194,7 +198,7 @@ def place_contents(ctx, layout, included):
     """
     contents = {}
     for target, names in ctx.attr.tfvars_contents.items():
-        files = target[DefaultInfo].files.to_list()
+        files = _files_of(target)
         if len(files) != 1 or files[0].is_directory:
             fail("tfvars_contents of {}: {} must have exactly one file, which is not a directory.".format(ctx.label, target.label))
         file = _place_for(layout, target, files[0])
@@ -219,7 +223,7 @@ def place_env_files(ctx, layout, how, artifacts):
     for target, calls in ctx.attr.env_files.items():
         for call in [call for call in json.decode(calls) if call in chosen]:
             is_plural = call.partition(" ")[0].endswith("s")
-            files = target[DefaultInfo].files.to_list() if is_plural else [executable_of(ctx, "env", target)]
+            files = _files_of(target) if is_plural else [executable_of(ctx, "env", target)]
             directory = "{}.env{}".format(directory_for(target.label), "s" if is_plural else "")
             expansions[call] = place_list(layout, files, directory, how)
             for file in expansions[call]:
