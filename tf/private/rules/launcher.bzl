@@ -7,6 +7,8 @@ it, which it finds by the name that it is started by:
     {"run": {"command": "validate", …}}          for `tfmirror run`; tools/internal/targets/run/check describes the members
 """
 
+load(":files.bzl", "without_versions")
+
 visibility(["//tf/..."])
 
 # The helper of the machine that Bazel runs on, whatever the target platform is.
@@ -65,7 +67,7 @@ def executable_of(ctx, attribute, target):
     info = target[DefaultInfo]
     if info.files_to_run.executable:
         return info.files_to_run.executable
-    files = info.files.to_list()
+    files = without_versions(info.files.to_list())
     if len(files) != 1:
         fail("{} of {}: {} has {} files. It must have one file or be executable.".format(attribute, ctx.label, target.label, len(files)))
     return files[0]
