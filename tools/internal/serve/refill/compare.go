@@ -48,6 +48,10 @@ type Copy struct {
 
 	// Executable is that of its Package, for Difference.LostModes. It may be nil.
 	Executable []string
+
+	// TrustsDirectories lets Compare list the copy only if the identity of a directory has changed, as Git's untracked cache does. Some
+	// network file systems keep the times of a directory when it gains a file. So set it only where Difference.Extra decides a warning.
+	TrustsDirectories bool
 }
 
 func (c Copy) isOwn(name string) bool { return c.IsOwn != nil && c.IsOwn(name) }
@@ -75,24 +79,23 @@ func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing,
 
 // Compare compares the copy with a package, apart from its own files.
 func (c Copy) Compare(files Files) (d Difference) {
-	c.fingerprints(files, c.isOwn, func(name, found string, id fsutil.Identity) {
+	x := c.openIndex(files)
+	c.fingerprints(x, c.isOwn, func(name, packaged, found string, id fsutil.Identity) {
 		if id.IsRegular && !id.IsExecutable {
 			if _, wasExecutable := slices.BinarySearch(c.Executable, name); wasExecutable {
 				d.LostModes = append(d.LostModes, name)
 			}
 		}
 		switch found {
-		case files[name]:
+		case packaged:
 		case "":
 			d.Missing = append(d.Missing, name)
 		default:
 			d.Edited = append(d.Edited, name)
 		}
 	})
-	slices.Sort(d.Edited)
-	slices.Sort(d.Missing)
-	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.Dir), c.isOwn) {
-		if files[name] == "" && c.IsConfiguration(name) {
+	for _, name := range c.others(files, x) {
+		if !c.isOwn(name) && c.IsConfiguration(name) {
 			d.Extra = append(d.Extra, name)
 		}
 	}

@@ -22,6 +22,12 @@ func Unpacked(dir string) Package {
 	return Package{Dir: dir, Files: files, Executable: executablesIn(dir, files)}
 }
 
+// Duplicate returns a package with its own copy of the files, in the same scratch space.
+func (p Package) Duplicate() (Package, error) {
+	own := Package{Dir: unusedName(p.Dir), Files: p.Files, Executable: p.Executable}
+	return own, duplicate(p.Dir, own.Dir)
+}
+
 // put creates a file or directory of a copy by one rename, so a kill leaves no partial file there.
 func (p Package) put(from, to string) error {
 	if !p.IsShared {

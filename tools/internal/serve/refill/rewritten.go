@@ -12,8 +12,8 @@ import (
 func (c Copy) Rewritten(files Files) Files {
 	rewritten := Files{}
 	isNoData := func(name string) bool { return c.IsConfiguration(name) || c.isOwn(name) }
-	c.fingerprints(files, isNoData, func(name, found string, id fsutil.Identity) {
-		if id.IsRegular && found != files[name] {
+	c.fingerprints(c.openIndex(files), isNoData, func(name, packaged, found string, id fsutil.Identity) {
+		if id.IsRegular && found != packaged {
 			rewritten[name] = found
 		}
 	})

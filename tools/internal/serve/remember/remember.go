@@ -6,12 +6,12 @@
 package remember
 
 import (
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"path/filepath"
 	"time"
 
-	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -22,14 +22,12 @@ type record[T any] struct {
 }
 
 // Value returns the result of derive, or that of an earlier call with the same key. The key is plain data that has all arguments of derive.
-// derive must pass each file to watch before it reads that file. An error is never remembered.
+// derive must pass each file or directory to watch before it reads that one. An error is never remembered.
 func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, error) {
 	helper, helperErr := onpath.Helper() // another build may derive another value
-	dir, dirErr := onpath.PrivateDir("remembered")
-	file := filepath.Join(dir, digest.Of(key, helper))
-	isLasting := helperErr == nil && dirErr == nil
+	note, isLasting := NoteOf(key, helper), helperErr == nil
 	var old record[T]
-	if isLasting && fsutil.LoadJSON(file, &old) && old.Files[helper] != (fsutil.Identity{}) && old.holds() {
+	if isLasting && json.Unmarshal([]byte(note.Read()), &old) == nil && old.Files[helper] != (fsutil.Identity{}) && old.holds() {
 		return old.Value, nil
 	}
 
@@ -44,7 +42,8 @@ func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, 
 	watch(helper)
 	var err error
 	if fresh.Value, err = derive(watch); err == nil && isLasting && fresh.holds() {
-		_ = fsutil.SaveJSON(file, fresh) // on a full disk, each command derives the value
+		text, _ := json.Marshal(fresh) // plain data always encodes
+		note.Write(string(text))
 	}
 	return fresh.Value, err
 }
@@ -61,7 +60,7 @@ func (r record[T]) holds() bool {
 // identityOf follows links, as reading the file does.
 func identityOf(file string) (fsutil.Identity, error) {
 	id, err := fsutil.IdentityOf(file)
-	if err == nil && !id.IsRegular {
+	if err == nil && id.IsLink {
 		id, err = fsutil.IdentityOf(fsutil.RealPath(file))
 	}
 	if errors.Is(err, fs.ErrNotExist) {

@@ -136,3 +136,15 @@ func TestSHA256NoticesAnEditOfALargeFile(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredNotesAreRemoved(t *testing.T) {
+	old, recent := NoteOf(t.Name(), "old"), NoteOf(t.Name(), "recent")
+	old.Write("old")
+	recent.Write("recent")
+	if err := os.Chtimes(old.file, time.Time{}, time.Now().Add(-noteLifetime-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if removeExpired(filepath.Dir(old.file)); old.Read() != "" || recent.Read() != "recent" {
+		t.Errorf("the notes are %q and %q", old.Read(), recent.Read())
+	}
+}

@@ -1,8 +1,10 @@
 package served
 
 import (
+	"encoding/json"
 	"maps"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -16,13 +18,27 @@ type storedStamp struct {
 	Like string `json:"like,omitempty"`
 }
 
-// readStamps finds none in a damaged file. Stamps may share their Files, so clone those before a change.
+// parsedStamps spares parsing and encoding an unchanged stampsFile, which lists thousands of files, at each step of a command.
+type parsedStamps struct {
+	text   string
+	stored map[string]storedStamp // nil for a damaged file
+}
+
+// load returns the stamps that a file has now.
+func (p *parsedStamps) load(file string) map[string]storedStamp {
+	if text := fsutil.Load(file); text != p.text {
+		*p = parsedStamps{text: text}
+		if json.Unmarshal([]byte(text), &p.stored) != nil {
+			p.stored = nil
+		}
+	}
+	return p.stored
+}
+
+// readStamps finds none in a damaged file. Stamps share their maps and slices, so clone those before a change.
 func (d *directory) readStamps() {
 	d.stamps = map[string]stamp{}
-	var stored map[string]storedStamp
-	if !fsutil.LoadJSON(filepath.Join(d.path, stampsFile), &stored) {
-		return
-	}
+	stored := d.locked.stamps.load(filepath.Join(d.path, stampsFile))
 	for key, s := range stored {
 		if s.Like != "" {
 			s.Files, s.Executable = stored[s.Like].Files, stored[s.Like].Executable
@@ -44,10 +60,14 @@ func (d *directory) writeStamps() error {
 		}
 		stored[key] = s
 	}
-	return fsutil.SavePublicJSON(filepath.Join(d.path, stampsFile), stored)
+	file := filepath.Join(d.path, stampsFile)
+	if reflect.DeepEqual(stored, d.locked.stamps.load(file)) {
+		return nil
+	}
+	return fsutil.SavePublicJSON(file, stored)
 }
 
+// hasFilesOf uses DeepEqual, which returns at once for a shared map, and tells a nil Executable from an empty one.
 func (s stamp) hasFilesOf(other stamp) bool {
-	areListedAlike := (s.Executable == nil) == (other.Executable == nil)
-	return areListedAlike && slices.Equal(s.Executable, other.Executable) && maps.Equal(s.Files, other.Files)
+	return reflect.DeepEqual(s.Executable, other.Executable) && reflect.DeepEqual(s.Files, other.Files)
 }

@@ -8,7 +8,7 @@ type Identity struct {
 	Device, Inode     uint64
 	Size              int64
 	Modified, Changed int64 // in nanoseconds since 1970
-	IsRegular         bool
+	IsRegular, IsLink bool
 	IsExecutable      bool // by its owner
 }
 

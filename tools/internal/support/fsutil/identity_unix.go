@@ -4,7 +4,6 @@ package fsutil
 
 import (
 	"fmt"
-	"os"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,16 +13,28 @@ const hasChangeTime = true
 // IdentityOf does not follow a link.
 func IdentityOf(file string) (Identity, error) { return identityAt(unix.AT_FDCWD, file) }
 
-// IdentityIn is IdentityOf for a file of an open directory. It fails for a nil one. It takes half the time, since the
-// directory's path is not resolved again.
-func IdentityIn(dir *os.File, name string) (Identity, error) { return identityAt(int(dir.Fd()), name) }
+// OpenedDir takes the identities of a directory's files in half the time of IdentityOf, since its path is resolved only once.
+type OpenedDir struct{ descriptor int }
+
+// OpenDir avoids os.Open, which takes five more system calls. If it fails, so does the result's IdentityOf.
+func OpenDir(dir string) OpenedDir {
+	descriptor, _ := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0) // which is -1 after an error
+	return OpenedDir{descriptor}
+}
+
+// IdentityOf takes the name of a file in the directory.
+func (d OpenedDir) IdentityOf(name string) (Identity, error) { return identityAt(d.descriptor, name) }
+
+// Close must be called once.
+func (d OpenedDir) Close() { _ = unix.Close(d.descriptor) }
 
 func identityAt(dir int, file string) (Identity, error) {
 	var stat unix.Stat_t
 	err := unix.Fstatat(dir, file, &stat, unix.AT_SYMLINK_NOFOLLOW)
 	return Identity{
 		Device: uint64(stat.Dev), Inode: stat.Ino, Size: stat.Size, Modified: stat.Mtim.Nano(), Changed: stat.Ctim.Nano(),
-		IsRegular: stat.Mode&unix.S_IFMT == unix.S_IFREG, IsExecutable: stat.Mode&unix.S_IXUSR != 0,
+		IsRegular: stat.Mode&unix.S_IFMT == unix.S_IFREG, IsLink: stat.Mode&unix.S_IFMT == unix.S_IFLNK,
+		IsExecutable: stat.Mode&unix.S_IXUSR != 0,
 	}, err
 }
 

@@ -17,15 +17,24 @@ func IdentityOf(file string) (Identity, error) {
 		return Identity{}, err
 	}
 	created := info.Sys().(*syscall.Win32FileAttributeData).CreationTime.Nanoseconds()
-	return Identity{Size: info.Size(), Modified: info.ModTime().UnixNano(), Changed: created, IsRegular: info.Mode().IsRegular()}, nil
+	return Identity{
+		Size: info.Size(), Modified: info.ModTime().UnixNano(), Changed: created,
+		IsRegular: info.Mode().IsRegular(), IsLink: info.Mode()&os.ModeSymlink != 0,
+	}, nil
 }
 
-// IdentityIn is IdentityOf for a file of an open directory. It fails for a nil one.
-func IdentityIn(dir *os.File, name string) (Identity, error) {
-	if dir == nil {
-		return Identity{}, os.ErrInvalid
-	}
-	return IdentityOf(filepath.Join(dir.Name(), name))
+// OpenedDir takes the identities of a directory's files. It saves time only on Unix.
+type OpenedDir struct{ path string }
+
+// OpenDir reports no failure; the result's IdentityOf does.
+func OpenDir(dir string) OpenedDir { return OpenedDir{dir} }
+
+// IdentityOf takes the name of a file in the directory.
+func (d OpenedDir) IdentityOf(name string) (Identity, error) {
+	return IdentityOf(filepath.Join(d.path, name))
 }
+
+// Close must be called once.
+func (OpenedDir) Close() {}
 
 func (id Identity) String() string { return fmt.Sprint(id.Size, id.Changed, id.Modified) }
