@@ -22,29 +22,26 @@ case " $* " in *" --noblock_for_lock "*) ;; *) exit 2;; esac
 [ ! -e "$HOME/busy" ] || exit 9
 `
 
-// newBusyLaptop has saved a run, after which MODULE.bazel has changed and a build has begun.
-// The function repeats the run as a short command does.
-func newBusyLaptop(t *testing.T) (*laptop, func(code int, command string) string) {
+// newBusyLaptop has saved a run, after which MODULE.bazel has changed and a build has begun. Its Terragrunt runs the script in $HOOK.
+// The function repeats the run for a short command, and returns what the locked program has printed.
+func newBusyLaptop(t *testing.T) (*savedRun, func(code int, command string) string) {
 	t.Parallel()
-	l := newLaptop(t, "terraform", "/bin/echo")
-	bazel, saved, own := l.home+"/bazel", l.home+"/with_mirror.sh", t.TempDir()
-	testtools.WriteScript(t, bazel, askedBazel)
-	testtools.WriteScript(t, own+"/terragrunt", "#!/bin/sh\n")
+	l := newSavedRun(t, "/bin/echo")
+	own := t.TempDir()
+	testtools.WriteScript(t, l.bazel, askedBazel)
+	testtools.WriteScript(t, own+"/terragrunt", "#!/bin/sh\nhook=$HOOK; unset HOOK; eval \"$hook\"\n")
 	l.write(l.home+"/execroot/index.json", `{"deferred": {"modules": [{"source": "git::https://example.com/a.git"}]}}`)
 	l.write(l.home+"/server/server.pid.txt", "1")
 	l.write(l.home+"/busy", "")
 	l.write("providers.json", `["acme/demo"]`)
-	l.env = append(l.env, "BUILD_WORKSPACE_DIRECTORY="+l.dir, "BAZEL="+bazel, "PATH="+own+":"+os.Getenv("PATH"))
-	l.flags = append(l.flags, "--index", l.home+"/execroot/index.json", "--mirror-json=providers.json", "--env=script", "--bazel="+bazel)
-	l.run(0, "--save-run="+saved)
+	l.env = append(l.env, "PATH="+own+":"+os.Getenv("PATH"))
+	l.flags = append(l.flags, "--index", l.home+"/execroot/index.json", "--mirror-json=providers.json")
+	l.askBazel("")
 	l.write("MODULE.bazel", "# a colleague has added a jar")
-	_, flags, _ := strings.Cut(fsutil.Load(saved), " --if-unchanged=")
-	words := strings.Fields(flags)
-	l.flags = append(l.flags, "--if-unchanged="+words[0], words[1], "--watch="+l.dir+"/MODULE.bazel")
 	return l, func(code int, command string) string {
 		t.Helper()
-		answer, _ := l.run(code, strings.Fields("--word="+strings.ReplaceAll(command, " ", " --word="))...)
-		return answer
+		out, _ := l.repeat(code, shortcommand.IfCurrent, strings.Fields(command)...)
+		return out
 	}
 }
 
@@ -55,7 +52,7 @@ func TestOnlyUrgentCommandsUseTheLastResultWhileBazelIsBusy(t *testing.T) {
 		"terraform -chdir output apply", "terraform workspace new a", "terragrunt apply", "terragrunt run --all -- plan",
 		"terragrunt --working-dir output apply", "terragrunt exec -- output", "tofu output",
 	} {
-		repeat(codeNotRun, command)
+		repeat(codeResumed, command)
 	}
 	if fsutil.Exists(l.home + "/asked") {
 		t.Error("a command that waits anyway has asked whether Bazel is busy")
@@ -70,14 +67,14 @@ func TestOnlyUrgentCommandsUseTheLastResultWhileBazelIsBusy(t *testing.T) {
 	l.write("providers.json", `["acme/other"]`)
 	repeat(0, "terraform force-unlock a")
 	repeat(0, "terragrunt --version")
-	repeat(codeNotRun, "terragrunt force-unlock a")
+	repeat(codeResumed, "terragrunt force-unlock a")
 
 	l.must(os.Remove(l.home + "/busy"))
-	repeat(codeNotRun, "terraform force-unlock a")
+	repeat(codeResumed, "terraform force-unlock a")
 
 	l.must(os.Remove(l.home + "/asked"))
 	l.must(os.RemoveAll(l.home + "/server"))
-	if repeat(codeNotRun, "terraform force-unlock a"); fsutil.Exists(l.home + "/asked") {
+	if repeat(codeResumed, "terraform force-unlock a"); fsutil.Exists(l.home + "/asked") {
 		t.Error("the question has started a server")
 	}
 }
@@ -85,24 +82,24 @@ func TestOnlyUrgentCommandsUseTheLastResultWhileBazelIsBusy(t *testing.T) {
 func TestTerragruntWaitsIfABuildHasReplacedTheIndex(t *testing.T) {
 	l, repeat := newBusyLaptop(t)
 	l.write(l.home+"/execroot/index.json", `{"deferred": {"modules": [{"source": "git::https://example.com/b.git"}]}}`)
-	repeat(codeNotRun, "terragrunt output")
+	repeat(codeResumed, "terragrunt output")
 }
 
 func TestTerragruntWaitsIfOnlyTheFactsHaveChanged(t *testing.T) {
 	l, repeat := newBusyLaptop(t)
 	l.write("MODULE.bazel.lock", `{"facts": {"`+teamExtension+`": {"module/git::https://example.com/b.git?ref=v2.0.0": {"commit": "abc"}}}}`)
-	repeat(codeNotRun, "terragrunt output")
+	repeat(codeResumed, "terragrunt output")
 	repeat(0, "terraform output")
 }
 
 func TestOnlyUrgentCommandsUseTheLastResultIfTheLockFileIsCutOff(t *testing.T) {
 	l, repeat := newBusyLaptop(t)
 	l.must(os.Remove(l.home + "/busy"))
-	l.flags = append(l.flags, "--unreadable=MODULE.bazel.lock")
+	l.unreadable = "MODULE.bazel.lock"
 	l.write("MODULE.bazel.lock", "{\n  \"facts\": {")
 	for _, name := range []string{"terraform", "terragrunt"} {
 		repeat(0, name+" force-unlock a")
-		repeat(codeNotRun, name+" plan")
+		repeat(codeResumed, name+" plan")
 	}
 }
 
@@ -119,13 +116,17 @@ func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
 				for _, command := range []string{"force-unlock a", "output", "state list", "state pull"} {
 					repeat(0, name+command)
 				}
-				repeat(codeNotRun, name+"plan")
+				repeat(codeResumed, name+"plan")
 			}
 
 			l.write("unit/terragrunt.hcl", `terraform { source = "git::https://example.com/theirs.git" }`)
-			out := l.shell(repeat(0, "terragrunt output") + "export_variables; cd unit; terragrunt output 2>&1 || true")
-			if isRefused := strings.Contains(out, tgcache.ErrNotInLastResult.Error()); isRefused != (files[0] == "providers.json") {
-				t.Errorf("for a source that the last result lacks, got: %s", out)
+			code := 0
+			if files[0] == "providers.json" {
+				code = codeNotRun
+			}
+			_, message := l.repeat(code, shortcommand.IfCurrent, "terragrunt", "--working-dir=unit", "output")
+			if isRefused := strings.Contains(message, tgcache.ErrNotInLastResult.Error()); isRefused != (code != 0) {
+				t.Errorf("for a source that the last result lacks, got: %s", message)
 			}
 		})
 	}
@@ -138,17 +139,20 @@ func TestHookOfAnUrgentCommandPlansAndWritesOnlyThroughBazel(t *testing.T) {
 	for _, name := range []string{"terraform", "terragrunt"} {
 		testtools.WriteScript(t, scripts+"/"+name, "#!/bin/sh\necho \"waits${"+shortcommand.WorkspaceVariable+"}: $*\"\n")
 	}
-	answer := repeat(0, "terragrunt output") + "export_variables; export TFMIRROR_TERRAGRUNT_USE=backend; "
+	inHook := func(command string) string {
+		l.env = append(l.env, "HOOK=PATH=$TFMIRROR_PATH:$PATH; "+command)
+		return repeat(0, "terragrunt output")
+	}
 	for _, command := range []string{
 		"terraform plan", "terraform apply a.tfplan", "terraform state push a", "terraform init -migrate-state",
 		"terraform init -force-copy", "terraform workspace select -or-create a", "terraform workspace delete a", "terragrunt apply",
 	} {
-		if _, args, _ := strings.Cut(command, " "); l.shell(answer+command) != "waits: "+args+"\n" {
+		if _, args, _ := strings.Cut(command, " "); inHook(command) != "waits: "+args+"\n" {
 			t.Errorf("%s has not gone back to its short command", command)
 		}
 	}
 	for _, args := range []string{"output", "-version", "workspace select a", "init"} {
-		got := strings.Fields(l.shell(answer + "terraform " + args))
+		got := strings.Fields(inHook("terraform " + args))
 		if got[0] != strings.Fields(args)[0] || slices.Contains(got, "-input=false") != (args == "init") {
 			t.Errorf("for %s, the tool gets %q", args, got)
 		}

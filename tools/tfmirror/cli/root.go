@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
 // version is the release of tfmirror, which Main sets.
@@ -174,6 +175,9 @@ func (env *environment) printError(message string) {
 func runCommand(ctx context.Context, env *environment) error {
 	if len(env.args) > 2 && env.args[1] == params.StartedAs {
 		env.args = env.args[2:]
+	}
+	if len(env.args) > 1 && env.args[1] == shortcommand.RepeatFlag {
+		return env.repeatRun(ctx)
 	}
 	target, err := params.Find(env.args[0], os.Getenv)
 	if err != nil {

@@ -70,24 +70,38 @@ type deferred struct {
 	}
 }
 
+// Origin is the `bazel run` that has built with_mirror.
+type Origin struct {
+	Workspace  string // empty in a test or an action, which cannot fetch on demand
+	Client     string // empty unless a short command has named its Bazel
+	BuildFlags []string
+}
+
+func (o Origin) runner(output string) (*bazel.Runner, error) {
+	if o.Client == "" {
+		return bazel.Find(output, o.Workspace)
+	}
+	return bazel.WithClient(o.Client, output, o.Workspace) // Find would prefer tools/bazel, which would lack the variables that Bazelisk sets
+}
+
 // Open returns nil if the text of an index has nothing to fetch on demand. Otherwise it adds everything to the mirror: packages with
 // stamps that may not exist yet, and modules without archives.
-func Open(indexFile string, text []byte, mirror *stage.Mirror, workspace string, buildFlags []string) (*Fetcher, error) {
+func Open(indexFile string, text []byte, mirror *stage.Mirror, origin Origin) (*Fetcher, error) {
 	var index struct{ Deferred *deferred }
 	if err := json.Unmarshal(text, &index); err != nil || index.Deferred == nil {
 		return nil, err
 	}
 	indexFile = fsutil.RealPath(indexFile)
-	if workspace == "" || !bazel.IsOutput(indexFile) {
+	if origin.Workspace == "" || !bazel.IsOutput(indexFile) {
 		return nil, errors.New(Flag + " works only if you start with_mirror with `bazel run`")
 	}
-	runner, err := bazel.Find(indexFile, workspace)
+	runner, err := origin.runner(indexFile)
 	if err != nil {
 		return nil, err
 	}
 	outputBase := indexFile[:strings.LastIndex(filepath.ToSlash(indexFile), "/execroot/")]
 	f := &Fetcher{
-		Client: runner.Client, Workspace: workspace, Startup: runner.Startup, BuildFlags: buildFlags,
+		Client: runner.Client, Workspace: origin.Workspace, Startup: runner.Startup, BuildFlags: origin.BuildFlags,
 		External: filepath.Join(outputBase, "external"), Modules: map[string]string{},
 	}
 	mirror.Omitted = nil

@@ -116,7 +116,7 @@ func publicDir(root, name string) (string, error) {
 		return "", err
 	}
 	for _, each := range []string{root, filepath.Dir(dir), dir} {
-		if info, err := os.Stat(each); err == nil {
+		if info, err := os.Stat(each); err == nil && info.Mode()&0o055 != 0o055 {
 			_ = os.Chmod(each, info.Mode()|0o055) // a file system without modes still serves this user
 		}
 	}

@@ -7,6 +7,7 @@ package onpath
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -31,13 +33,15 @@ type Program struct {
 }
 
 // Helper returns the real path of this binary.
-func Helper() (string, error) {
+func Helper() (string, error) { return findHelper() }
+
+var findHelper = sync.OnceValues(func() (string, error) {
 	helper, err := os.Executable()
 	if err != nil {
 		return "", err
 	}
 	return fsutil.RealPath(helper), nil
-}
+})
 
 // Install returns the path of the program. Its directory has no other executable, and is named after its content, so it never
 // changes under a command or a shell that uses it.
@@ -46,9 +50,13 @@ func (p Program) Install() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	text, err := json.Marshal(p.Params)
+	if err != nil {
+		return "", err
+	}
 	shell := interpreter()
 	starter := cmp.Or(shell, digest.Stat(helper)) // without a script, the file may be a copy of the helper
-	dir, err := binDir(digest.Of(p, helper, starter)[:16])
+	dir, err := binDir(digest.Of(p.Name, sha256.Sum256(text), p.Needs, p.Advice, helper, starter)[:16])
 	if err != nil {
 		return "", err
 	}
@@ -63,10 +71,6 @@ func (p Program) Install() (string, error) {
 		}
 		return entry.Type().IsRegular() && strings.TrimSuffix(entry.Name(), params.Suffix) == p.Name // the content is compared below
 	})
-	if err != nil {
-		return "", err
-	}
-	text, err := json.Marshal(p.Params)
 	if err != nil {
 		return "", err
 	}

@@ -35,7 +35,10 @@ func Undo(environ process.Env, current string) (commands string) {
 func withoutEarlier(environ process.Env, current string) process.Env {
 	flags := environ.Get(initArguments)
 	disabled := environ.Get(miseDisabled)
-	dirs := append(filepath.SplitList(environ.Get("PATH")), filepath.Dir(environ.Get(terragruntTool)), filepath.Dir(current))
+	var dirs []string
+	if flags != "" || disabled != "" { // otherwise no settings need to be parsed
+		dirs = append(filepath.SplitList(environ.Get("PATH")), filepath.Dir(environ.Get(terragruntTool)), filepath.Dir(current))
+	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		if settings, found := settingsIn(dir); found {
 			flags = without(flags, " ", flagsOf(settings))

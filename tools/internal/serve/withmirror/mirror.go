@@ -148,13 +148,21 @@ func (m Mirror) binDirs() []string {
 	return dirs
 }
 
-// LookPath finds a command as a shell would with the mirror's variables.
-func (m Mirror) LookPath(name string) (string, error) {
+// Program returns the path of the wrapper or the shim that has a name.
+func (m Mirror) Program(name string) (path string, found bool) {
 	if name == string(m.settings.Tool) {
-		return m.wrapper, nil
+		return m.wrapper, true
 	}
 	if i := slices.IndexFunc(m.shims, func(shim string) bool { return programName(shim) == name }); i >= 0 {
-		return m.shims[i], nil
+		return m.shims[i], true
+	}
+	return "", false
+}
+
+// LookPath finds a command as a shell would with the mirror's variables.
+func (m Mirror) LookPath(name string) (string, error) {
+	if path, found := m.Program(name); found {
+		return path, nil
 	}
 	path, err := exec.LookPath(name)
 	if errors.Is(err, exec.ErrDot) { // the user's PATH says so

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -51,6 +52,21 @@ func (e Env) Only(prefixes ...string) (found Env) {
 	}
 	slices.Sort(found)
 	return found
+}
+
+// Export sets each variable in this process. It is only for a process that goes on in the role of another program, instead of
+// replacing itself with that program: every lookup and every child must then see what an exec would have given it.
+func (e Env) Export() error {
+	for _, variable := range e {
+		name, value, hasValue := strings.Cut(variable, "=")
+		if old, isSet := os.LookupEnv(name); name == "" || !hasValue || isSet && old == value {
+			continue
+		}
+		if err := os.Setenv(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ForPlugins replaces a TMPDIR that is too long for the sockets of plugins.
