@@ -80,6 +80,9 @@ func (h callHistory) formerArguments(call config.RemoteCall) (m fact.Module, ok 
 		return h.formerNestedCall(call)
 	}
 	had, has := h.blocks(h.from, call), h.blocks(h.to, call)
+	if len(had) == 0 { // no former block can match, so a first lock need not start Git for each directory
+		return m, false
+	}
 	start := strings.LastIndex("."+call.Address, ".module.")
 	if _, isNamed := h.namedBlock(call); isNamed || start < 0 || had.Equal(has) || h.from.ReadCommitted == nil {
 		return m, false
