@@ -50,7 +50,7 @@ type Copy struct {
 	Executable []string
 
 	// TrustsDirectories lets Compare list the copy only if the identity of a directory has changed, as Git's untracked cache does. Some
-	// network file systems keep the times of a directory when it gains a file. So set it only where Difference.Extra decides a warning.
+	// network file systems keep the times of a directory when it gains a file. So set it only where the copy may keep such a file.
 	TrustsDirectories bool
 }
 

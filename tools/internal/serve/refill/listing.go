@@ -15,7 +15,7 @@ func (c Copy) others(files Files, x *index) []string {
 	list := func() []string {
 		return slices.DeleteFunc(fsutil.ListFiles(c.Dir), func(name string) bool { return files[name] != "" })
 	}
-	if !c.TrustsDirectories {
+	if !c.TrustsDirectories || !fsutil.HasChangeTime {
 		return list()
 	}
 	names, _ := remember.Value([]any{"others", c.Dir, x.digestOfNames()}, func(watch func(string)) ([]string, error) {

@@ -19,5 +19,5 @@ func (id Identity) IsSettled(at time.Time) bool {
 	if id.Changed%int64(time.Second) == 0 { // the file system may count whole seconds, or every other one
 		tick += 2 * time.Second
 	}
-	return hasChangeTime && id.Changed < at.Add(-tick).UnixNano()
+	return HasChangeTime && id.Changed < at.Add(-tick).UnixNano()
 }

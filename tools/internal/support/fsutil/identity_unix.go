@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const hasChangeTime = true
+// HasChangeTime says that an Identity can be settled.
+const HasChangeTime = true
 
 // IdentityOf does not follow a link.
 func IdentityOf(file string) (Identity, error) { return identityAt(unix.AT_FDCWD, file) }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// hasChangeTime is false, since a program can write to a file and restore all times that IdentityOf reads.
-const hasChangeTime = false
+// HasChangeTime is false, since a program can write to a file and restore all times that IdentityOf reads.
+const HasChangeTime = false
 
 // IdentityOf does not follow a link. It has no inode, and the creation time, which tar leaves out, in place of the change time.
 func IdentityOf(file string) (Identity, error) {
