@@ -75,7 +75,7 @@ func TestWrapperNamedTerragruntRunsOnce(t *testing.T) {
 			l.env = append(l.env, "BUILD_WORKSPACE_DIRECTORY="+l.dir, "TOP="+top, "SCRIPT="+script)
 
 			// Like the installer's script, this one only hands over inside with_mirror.
-			answer, _ := l.run(0, "--env=script")
+			answer, _ := l.run(0, "--env=function")
 			l.script(script, answer+`[ -n "$TFMIRROR_WORKSPACE" ] || { export_variables; export TFMIRROR_SCRIPT=terragrunt; }`+"\n"+
 				`exec "${TFMIRROR_PATH##*:}/terragrunt" "$@"`)
 

@@ -44,7 +44,7 @@ func (r *savedRun) askBazel(held string) {
 	text, err := json.Marshal(map[string]any{"args": r.flags})
 	r.must(err)
 	r.write(r.target+params.Suffix, string(text))
-	r.start(0, []string{"BUILD_WORKSPACE_DIRECTORY=" + r.dir}, "--env=script", "--bazel="+r.bazel, "--save-run="+r.file, "--held="+held)
+	r.start(0, []string{"BUILD_WORKSPACE_DIRECTORY=" + r.dir}, "--env=function", "--bazel="+r.bazel, "--save-run="+r.file, "--held="+held)
 }
 
 // repeat returns the two outputs of a short command.
@@ -119,7 +119,7 @@ func TestRepeatedRunGivesTheToolWhatTheScriptWould(t *testing.T) {
 	r.env = append(r.env, "PATH="+earlier, "TF_VAR_db-name=a", "TF_CLI_ARGS_init=-backend-config=a=b", "BUILD_WORKING_DIRECTORY=/")
 	r.settle()
 
-	answer, _ := r.start(0, []string{"BUILD_WORKSPACE_DIRECTORY=" + r.dir}, "--env=script", "--bazel="+r.bazel)
+	answer, _ := r.start(0, []string{"BUILD_WORKSPACE_DIRECTORY=" + r.dir}, "--env=function", "--bazel="+r.bazel)
 	line := "export_variables; " + shortcommand.NameVariable + "=terraform terraform output"
 	script := exec.CommandContext(t.Context(), "/bin/bash", "-pc", answer+line)
 	script.Dir, script.Env, script.Stdin = r.dir, r.env, strings.NewReader("input")

@@ -45,7 +45,10 @@ func withoutEarlier(environ process.Env, current string) process.Env {
 			disabled = without(disabled, ",", miseNames(settings))
 		}
 	}
-	return environ.With("PATH", onpath.WithoutOurs(environ.Get("PATH"))).With(initArguments, flags).With(miseDisabled, disabled)
+	if disabled != environ.Get(miseDisabled) { // an unset variable stays so
+		environ = environ.With(miseDisabled, disabled)
+	}
+	return environ.With("PATH", onpath.WithoutOurs(environ.Get("PATH"))).With(initArguments, flags)
 }
 
 func settingsIn(dir string) (settings wrapper.Settings, found bool) {
