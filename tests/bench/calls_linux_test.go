@@ -16,10 +16,11 @@ const modulesInRepository = 200 // of five files each
 // callSteps run init in one directory, each with the calls of a tag.
 var callSteps = []struct {
 	name, tag string
-	maxRatio  float64 // of our CPU time to the plain tool's; 0 for the second init, in which only the wrapper verifies the copies
+	maxRatio  float64 // of our CPU time to the plain tool's; 0 for a repeated init, in which only the wrapper verifies the copies
 }{
 	{"first", "v1.0.0", 1.5},
 	{"second", "v1.0.0", 0},
+	{"third", "v1.0.0", 0},
 	{"new-tag", "v2.0.0", 1},
 }
 
