@@ -37,6 +37,8 @@ func weigh(value cty.Value, most, unitBytes int) int {
 		return 1 + len(value.AsString())/unitBytes
 	case !value.CanIterateElements():
 		return 1
+	case value.Type().IsObjectType():
+		return weighObject(value, most, unitBytes)
 	}
 	total := 1
 	for elements := value.ElementIterator(); total <= most && elements.Next(); {
@@ -44,6 +46,21 @@ func weigh(value cty.Value, most, unitBytes int) int {
 		total += weigh(element, most-total, unitBytes)
 	}
 	return total
+}
+
+// weighObject avoids the object's iterator, which spends most of its time on sorting and normalizing the names.
+func weighObject(object cty.Value, most, unitBytes int) int {
+	total := 1
+	for name, kind := range object.Type().AttributeTypes() {
+		switch {
+		case total > most:
+		case kind == cty.Number, kind == cty.Bool, kind == cty.DynamicPseudoType, kind.Equals(cty.EmptyObject):
+			total++
+		default:
+			total += weigh(object.GetAttr(name), most-total, unitBytes)
+		}
+	}
+	return min(total, max(most, 0)+1) // the same for each order of the attributes
 }
 
 // growth estimates the size of the result for the functions that multiply their arguments, before they allocate it.
