@@ -20,7 +20,7 @@ func TestIdentityIsSettledAfterATickOfTheClock(t *testing.T) {
 		{whole, 2 * time.Second, false},
 		{whole, 3 * time.Second, true},
 	} {
-		if got := (Identity{Changed: c.changed.UnixNano()}).IsSettled(c.changed.Add(c.age)); got != (c.want && hasChangeTime) {
+		if got := (Identity{Changed: c.changed.UnixNano()}).IsSettled(c.changed.Add(c.age)); got != (c.want && HasChangeTime) {
 			t.Errorf("%v after %v: got %v", c.age, c.changed, got)
 		}
 	}
