@@ -26,8 +26,7 @@ type record[T any] struct {
 func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, error) {
 	helper, helperErr := onpath.Helper() // another build may derive another value
 	note, isLasting := NoteOf(key, helper), helperErr == nil
-	var old record[T]
-	if isLasting && json.Unmarshal([]byte(note.Read()), &old) == nil && old.Files[helper] != (fsutil.Identity{}) && old.holds() {
+	if old, isFound := readRecord[T](note, helper); isLasting && isFound && old.holds() {
 		return old.Value, nil
 	}
 
@@ -46,6 +45,14 @@ func Value[T any](key any, derive func(watch func(file string)) (T, error)) (T, 
 		note.Write(string(text))
 	}
 	return fresh.Value, err
+}
+
+// readRecord finds only a record that has the helper's identity, since one without it may come from a restored CI cache.
+func readRecord[T any](note Note, helper string) (r record[T], isFound bool) {
+	if json.Unmarshal([]byte(note.Read()), &r) != nil {
+		return r, false
+	}
+	return r, r.Files[helper] != (fsutil.Identity{})
 }
 
 func (r record[T]) holds() bool {

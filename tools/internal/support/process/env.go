@@ -59,7 +59,7 @@ func (e Env) Only(prefixes ...string) (found Env) {
 func (e Env) Export() error {
 	for _, variable := range e {
 		name, value, hasValue := strings.Cut(variable, "=")
-		if old, isSet := os.LookupEnv(name); name == "" || !hasValue || isSet && old == value {
+		if name == "" || !hasValue { // a caller may pass such an entry, but Setenv would refuse or change it
 			continue
 		}
 		if err := os.Setenv(name, value); err != nil {
