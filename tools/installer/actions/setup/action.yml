@@ -49,7 +49,7 @@ runs:
     - name: Restore the downloads
       id: restore
       if: steps.cache.outputs.key != ''
-      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.cache.outputs.archives }}
         key: ${{ steps.cache.outputs.key }}
@@ -62,7 +62,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" find_helper
     - name: Install Go, to compile tfmirror
       if: steps.helper.outputs.go-version != ''
-      uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
       with:
         go-version: ${{ steps.helper.outputs.go-version }}
         cache: false
@@ -99,7 +99,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" withhold_private
     - name: Save the downloads
       if: steps.withhold.outcome == 'success'
-      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/save@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.cache.outputs.archives }}
         key: ${{ steps.cache.outputs.key }}
@@ -110,7 +110,7 @@ runs:
     - name: Upload the bundle
       if: inputs.bundle != 'false'
       continue-on-error: true # use-bundle then runs Bazel
-      uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
       with:
         name: ${{ steps.export.outputs.name }}
         path: ${{ steps.export.outputs.path }}

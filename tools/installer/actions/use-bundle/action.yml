@@ -29,7 +29,7 @@ runs:
         INPUT_BUNDLE: ${{ inputs.bundle }}
     - name: Restore the downloads
       if: steps.cache.outputs.key != '' && steps.artifact.outputs.full != 'true'
-      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.cache.outputs.archives }}
         key: ${{ steps.cache.outputs.key }}
@@ -39,7 +39,7 @@ runs:
     - name: Download the bundle
       id: download
       continue-on-error: true # it has expired before a late rerun
-      uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+      uses: actions/download-artifact@9000827ccba6bdab643e8b6fd33ac0654aef8333 # v8.0.2
       with:
         name: ${{ steps.artifact.outputs.name }}
         path: ${{ steps.artifact.outputs.path }}
@@ -52,7 +52,7 @@ runs:
         INPUT_BUNDLE: ${{ inputs.bundle }}
     - name: Install Go, to compile tfmirror
       if: steps.unpack.outputs.go-version != ''
-      uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
       with:
         go-version: ${{ steps.unpack.outputs.go-version }}
         cache: false
