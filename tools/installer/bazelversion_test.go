@@ -39,8 +39,9 @@ func TestManualHasTheFirstOptions(t *testing.T) {
 }
 
 // Earlier releases trust a compromised certificate authority: https://blog.bazel.build/2026/10/23/emudhra-ca-compromise.html
-func TestInstallersBazelHasASoundTrustStore(t *testing.T) {
-	for written, fixed := range map[string]string{bazel7: "7.7.2", bazel8: "8.8.2", bazel9: "9.3.1"} {
+// From 9.1.0 to 9.3.3, Bazel also sends a proxy's credentials to the servers behind it.
+func TestInstallersBazelHasItsSecurityFixes(t *testing.T) {
+	for written, fixed := range map[string]string{bazel7: "7.7.2", bazel8: "8.8.2", bazel9: "9.4.0"} {
 		if version.Must(version.NewVersion(written)).LessThan(version.Must(version.NewVersion(fixed))) {
 			t.Errorf("the installer writes Bazel %s, want at least %s", written, fixed)
 		}
