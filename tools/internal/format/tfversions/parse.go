@@ -182,10 +182,14 @@ func (p *parser) block(block *hclsyntax.Block) Block {
 	return b
 }
 
+// version accepts only the spelling that locking writes. Versions are compared as text, so "v1.0.0" or "1.0" would name no release.
 func (p *parser) version(body *hclsyntax.Body) string {
 	text := p.text(body, "version")
-	if v, err := provider.ParseVersion(strings.TrimPrefix(text, "v")); err != nil || v.IsUnspecified() && text == "" {
+	switch v, err := provider.ParseVersion(strings.TrimPrefix(text, "v")); {
+	case err != nil, text == "":
 		p.fail(rangeOf(body, "version"), "expected an exact version, and found %q", text)
+	case v.String() != text:
+		p.fail(rangeOf(body, "version"), "expected %q, and found %q", v.String(), text)
 	}
 	return text
 }
