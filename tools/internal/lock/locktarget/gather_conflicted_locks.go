@@ -38,7 +38,7 @@ func resolveLockFiles(ctx context.Context, co checkout, consumers []*pin.Consume
 		if !isMerged {
 			continue
 		}
-		if err := fsutil.Write(co.abs(name), merged, 0o644); err != nil {
+		if _, err := fsutil.Update(co.abs(name), merged); err != nil {
 			return nil, err
 		}
 		co.Lock.Notice("merged both sides of the conflict in " + name)

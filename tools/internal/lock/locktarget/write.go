@@ -2,11 +2,18 @@ package locktarget
 
 import (
 	"context"
+	"maps"
+	"path"
+	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // write changes the files, for the lock target and for sync. Each file is replaced whole, in an order that lets the next run repair
@@ -33,6 +40,7 @@ func write(ctx context.Context, g gathered, c choice, verified *verifier.Report,
 			warnings = append(warnings, err.Error())
 		}
 	}
+	removeLeftovers(g, c)
 	var steps []func() error
 	for _, edit := range c.edits {
 		steps = append(steps, func() error { return edit.apply(g.checkout) })
@@ -56,4 +64,28 @@ func write(ctx context.Context, g gathered, c choice, verified *verifier.Report,
 		}
 	}
 	return warnings, nil
+}
+
+// removeLeftovers removes the temporary files of a killed run, which `git add --all` would commit. That run may have had other flags, so
+// this looks beside every file that any run can write.
+func removeLeftovers(g gathered, c choice) {
+	fsutil.RemoveLeftovers(g.dir, filepath.Base(g.Lock.Lockfile), filekind.Inventory, tgunits.RepoFile)
+	if g.record.path != "" {
+		fsutil.RemoveLeftovers(filepath.Dir(g.record.path), filepath.Base(g.record.path))
+	}
+	dirs := slices.AppendSeq([]string{".", path.Dir(g.mirror.name)}, maps.Keys(c.files))
+	for _, consumer := range c.plan.Consumers {
+		dirs = append(dirs, consumer.LockDir(), path.Dir(consumer.LockFile()))
+	}
+	if w := g.rules.workspace; w != nil {
+		for _, d := range w.Tree.All {
+			if d.IsPackage {
+				dirs = append(dirs, d.Path)
+			}
+		}
+	}
+	names := append([]string{tfversions.FileName, lockFile}, fsutil.BuildFiles...)
+	for _, dir := range distinct(dirs) {
+		fsutil.RemoveLeftovers(g.abs(dir), names...)
+	}
 }

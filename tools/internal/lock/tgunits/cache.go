@@ -16,9 +16,11 @@ import (
 const (
 	terragruntCache = ".terragrunt-cache"
 	cachePattern    = "**/" + terragruntCache
-	repoFile        = "REPO.bazel"
 	ignoreCall      = `ignore_directories(["` + cachePattern + `"])`
 )
+
+// RepoFile is the file that Separate changes.
+const RepoFile = "REPO.bazel"
 
 // Separate keeps Bazel and Terragrunt out of each other's directories. Terragrunt copies sources, with their BUILD files, into
 // a cache beside each unit. The change is for REPO.bazel, which has ignore_directories since Bazel 8.
@@ -29,23 +31,23 @@ func Separate(t *buildtree.Tree, canIgnore bool, findings *buildtree.Findings) [
 			units = append(units, d)
 		}
 	}
-	old, _ := os.ReadFile(t.Abs(repoFile)) // Bazel has reported one that exists and cannot be read
+	old, _ := os.ReadFile(t.Abs(RepoFile)) // Bazel has reported one that exists and cannot be read
 	exposed := exposedCaches(t, units)
 	if len(exposed) == 0 || strings.Contains(string(old), cachePattern) {
 		return nil
 	}
 	if !canIgnore {
 		findings.Warn("Bazel treats the BUILD files that Terragrunt copies into %s as packages. With Bazel 8, add %s to %s. With Bazel 7, "+
-			"list in .bazelignore: %s", terragruntCache, ignoreCall, repoFile, findings.List(exposed))
+			"list in .bazelignore: %s", terragruntCache, ignoreCall, RepoFile, findings.List(exposed))
 		return nil
 	}
 	text, ok := withCachePattern(old)
 	if !ok {
 		findings.Warn("Bazel treats the BUILD files that Terragrunt copies into %s as packages. Add %q to ignore_directories in %s",
-			terragruntCache, cachePattern, repoFile)
+			terragruntCache, cachePattern, RepoFile)
 		return nil
 	}
-	return []buildtree.Change{buildtree.Change{Path: repoFile, Old: old, New: text}.WithOldNewlines()}
+	return []buildtree.Change{buildtree.Change{Path: RepoFile, Old: old, New: text}.WithOldNewlines()}
 }
 
 // exposedCaches returns the caches that .bazelignore does not list.
@@ -61,7 +63,7 @@ func exposedCaches(t *buildtree.Tree, units []*buildtree.Directory) (caches []st
 
 // withCachePattern adds the pattern to the text of a REPO.bazel, which may call ignore_directories only once.
 func withCachePattern(text []byte) (edited []byte, ok bool) {
-	f, err := build.ParseDefault(repoFile, text)
+	f, err := build.ParseDefault(RepoFile, text)
 	if err != nil {
 		return nil, false
 	}

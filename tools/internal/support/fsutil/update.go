@@ -81,6 +81,23 @@ func followLinks(path string) (string, error) {
 // temporaryName returns the pattern for names of what is to replace a file.
 func temporaryName(target string) string { return "." + filepath.Base(target) + ".*.tmp" }
 
+// RemoveLeftovers removes what a killed Update of some files in a directory has left. The caller keeps other runs from writing those files.
+func RemoveLeftovers(dir string, names ...string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		for _, name := range names {
+			if isTemporary, _ := filepath.Match(temporaryName(name), entry.Name()); isTemporary {
+				_ = os.Remove(path) // what stays is in nobody's way
+			} else if entry.Name() == name && entry.Type() == fs.ModeSymlink {
+				if target, err := filepath.EvalSymlinks(path); err == nil {
+					RemoveLeftovers(filepath.Split(target))
+				}
+			}
+		}
+	}
+}
+
 // writeBeside writes data into a new file in the folder of target. On an error no file is left.
 func writeBeside(target string, data []byte, mode fs.FileMode) (name string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(target), temporaryName(target))
