@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"path"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
@@ -265,4 +266,74 @@ func TestReportShowsOneOfTwoCallsLeavingTheirVersion(t *testing.T) {
 			t.Errorf("%q exits with %d and reports %+v, want 0 and dev's change from 1.1.0 to 1.0.0", args, got.Code, d)
 		}
 	}
+}
+
+func TestNextRunRemovesTheTemporaryFilesOfAKilledOne(t *testing.T) {
+	inEachSetup(t, func(w *team) {
+		leftovers := []string{prodVersions, "prod/.terraform.lock.hcl", "prod/BUILD.bazel", tfversions.FileName, bazelLock, "providers.json",
+			"BUILD.bazel", "REPO.bazel", "tf_inventory.json"}
+		for _, name := range append(leftovers, "prod/notes") {
+			dir, base := path.Split(name)
+			w.write(dir+"."+base+".123456.tmp", "half")
+		}
+		w.update()
+		w.expectSame("changes", "?? prod/.notes.123456.tmp", w.git("status", "--short", "--ignored"))
+	})
+}
+
+func TestModuleThatCannotBePlannedGetsASection(t *testing.T) {
+	const variable = "variable \"name\" {}\n"
+	w, widget := newAheadTeam(t), needs("widget", "~> 1.0")
+	w.write("earlier/main.tf", widget)
+	w.lockAndCommit()
+	roles := map[string]tfversions.Role{}
+	for dir, c := range map[string]struct {
+		text string
+		role tfversions.Role
+	}{
+		"module":   {variable, tfversions.Directory},
+		"earlier":  {variable, tfversions.InOwnFile},
+		"trial":    {"", tfversions.InOwnFile},
+		"default":  {"variable \"name\" {\n  default = null\n}\n", tfversions.InOwnFile},
+		"tfvars":   {variable, tfversions.InOwnFile},
+		"unit":     {variable, tfversions.InOwnFile},
+		"backend":  {variable + localBackend, tfversions.InOwnFile},
+		"provider": {variable + "provider \"widget\" {}\n", tfversions.InOwnFile},
+		"library":  {variable, tfversions.SharedModule},
+	} {
+		w.write(dir+"/main.tf", widget+c.text)
+		roles[dir] = c.role
+	}
+	w.write("tfvars/a.auto.tfvars", "name = \"a\"\n")
+	w.write("unit/terragrunt.hcl", "")
+	w.write("dev/call.tf", callLibrary)
+	expectRoles := func() {
+		w.Helper()
+		w.lock(0)
+		w.expectBoth(versionOfEnvironment)
+		for dir, role := range roles {
+			w.expectSame("the role of "+dir, role, w.recordOf(dir).Role)
+		}
+		w.gate(0)
+		w.commit()
+	}
+	expectRoles()
+
+	w.remove("dev/call.tf")
+	roles["library"] = tfversions.Directory
+	expectRoles()
+
+	w.relock("--upgrade")
+	w.expect("module", "widget:1.2.0")
+	w.expectSame("changes in the modules", "", w.git("status", "--short", "module", "library"))
+}
+
+func TestFirstCallerGetsTheVersionsOfAModuleWithASection(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("library/main.tf", needs("widget", "~> 1.0")+"variable \"name\" {}\n")
+	w.lockAndCommit()
+	w.publish("widget", "1.1.0")
+	w.write("dev/main.tf", callLibrary+localBackend)
+	w.relock()
+	w.expect("dev", "widget:1.0.0")
 }

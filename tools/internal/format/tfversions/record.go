@@ -28,7 +28,7 @@ type Role int
 // The values of Role. The top file is the one beside providers.json.
 const (
 	InOwnFile     Role = iota
-	Directory          // in the top file: the directory is in a submodule or ignored, reads all its own files, or was put there by the user
+	Directory          // in the top file: it is in a submodule or ignored, reads all its own files, cannot be planned, or was moved there
 	SharedModule       // in the top file: the module follows its callers, and has no state
 	GeneratedUnit      // in the file beside the stack file that generates it
 )

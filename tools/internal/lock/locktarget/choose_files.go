@@ -155,6 +155,8 @@ func (c roleChooser) choose(dir string, r *tfversions.Record) (home string, role
 		return top, tfversions.SharedModule
 	case r.Role == tfversions.Directory && !c.input.Now.Converted[dir], c.input.Gone[dir], c.cannotHaveFile(dir):
 		return top, tfversions.Directory
+	case len(consumers) == 1 && consumers[0].CannotBePlanned(): // it may be published, and each upgrade in its directory would release it
+		return top, tfversions.Directory
 	}
 	return dir, tfversions.InOwnFile
 }

@@ -143,6 +143,12 @@ func (c *Consumer) IsRecorded() bool {
 // FollowsCallers reports whether the consumer of a Plan is a library that other consumers call.
 func (c *Consumer) FollowsCallers() bool { return c.hasCallers }
 
+// CannotBePlanned reports whether the consumer of a Plan is a module that only a caller can run, even if that is in another repository.
+// A root module without a backend, as in a first trial, has a provider block or needs no input.
+func (c *Consumer) CannotBePlanned() bool {
+	return c.IsValid() && c.isLibrary() && !c.isDeployed() && c.Config.HasUnsetVariable()
+}
+
 // callsInDirectory returns the calls of all consumers that share a record with this one.
 func (c *Consumer) callsInDirectory() []config.RemoteCall {
 	calls := c.Directory().Config.Calls
