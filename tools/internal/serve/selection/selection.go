@@ -27,6 +27,7 @@ type Factors struct {
 	Matching string   // the version that the next lock would select, or else that of the entry with the required constraint
 	Listed   []string // those of the entries that the user wrote
 
+	HasBlock   bool // Locked is from locked.tfversions, which repeats the version of a committed lock file
 	LacksBlock bool // the source is locked for other directories, and neither a block nor a hand-written entry covers this one
 
 	Present   string // the version in the directory's lock file, or of its copy of the module
@@ -70,7 +71,7 @@ func Select(f Factors) Choice {
 	switch {
 	case f.IsUpgrade && f.Owner == User:
 		return upgradeUsersFile(f)
-	case f.IsUpgrade, f.Present == "":
+	case f.IsUpgrade, f.Present == "", f.OverrulesFile():
 		return fresh
 	case f.Owner != Cache, fresh.Reason == Disputed:
 		return Choice{f.Present, LockFile}
@@ -78,6 +79,13 @@ func Select(f Factors) Choice {
 		return Choice{f.Present, Retained}
 	}
 	return fresh
+}
+
+// OverrulesFile reports whether locked.tfversions wins over a lock file about which Git gives no answer. If that file were committed, the
+// two would agree, so it is most likely left over from before an upgrade.
+func (f Factors) OverrulesFile() bool {
+	fresh := Fresh(f)
+	return f.Owner == Unknown && f.HasBlock && fresh.Reason == Locked && f.Present != "" && f.Present != fresh.Version
 }
 
 // upgradeUsersFile selects for init -upgrade. If prod commits 1.0.0 while dev tries 1.1.0, the newest version in the mirror is dev's.

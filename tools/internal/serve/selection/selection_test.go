@@ -25,7 +25,7 @@ func TestSelect(t *testing.T) {
 		{name: "untracked file", factors: Factors{Locked: locked, Present: next}, want: Choice{old, Locked}},
 		{name: "untracked file, upgrade", factors: Factors{Locked: locked, Present: next, IsUpgrade: true}, want: Choice{old, Locked}},
 
-		{name: "tracked file", factors: Factors{Locked: locked, Present: next, Owner: User}, want: Choice{next, LockFile}},
+		{name: "tracked file", factors: Factors{Locked: locked, HasBlock: true, Present: next, Owner: User}, want: Choice{next, LockFile}},
 		{name: "tracked file, not mirrored", factors: Factors{Present: absent, Owner: User}, want: Choice{absent, LockFile}},
 		{name: "tracked file, no entry", factors: Factors{Locked: locked, Owner: User}, want: Choice{old, Locked}},
 		{name: "tracked file, upgrade", factors: Factors{Locked: locked, Owner: User, IsUpgrade: true}, want: Choice{old, Locked}},
@@ -38,7 +38,11 @@ func TestSelect(t *testing.T) {
 		{name: "upgrade keeps a disputed file", factors: upgrading(Factors{Locked: disputed, Present: old}), want: Choice{old, LockFile}},
 		{name: "upgrade has nothing to keep", factors: upgrading(Factors{Present: absent}), want: Choice{newest, Unrecorded}, isGuess: true},
 
-		{name: "no Git", factors: Factors{Locked: locked, Present: next, Owner: Unknown}, want: Choice{next, LockFile}, departs: true},
+		{name: "no Git", factors: Factors{Locked: locked, HasBlock: true, Present: next, Owner: Unknown}, want: Choice{old, Locked}},
+		{name: "no Git, roots disagree", factors: Factors{Locked: disputed, HasBlock: true, Present: old, Owner: Unknown},
+			want: Choice{old, LockFile}},
+		{name: "no Git, no block", factors: Factors{Locked: locked, Present: next, Owner: Unknown},
+			want: Choice{next, LockFile}, departs: true},
 		{name: "no Git, no record", factors: Factors{Present: next, Owner: Unknown}, want: Choice{next, LockFile}},
 		{name: "no Git, upgrade", factors: Factors{Locked: locked, Present: next, Owner: Unknown, IsUpgrade: true}, want: Choice{old, Locked}},
 
