@@ -69,7 +69,7 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 		if i.Config, errRead = config.Read(l.place.Dir, o); errRead != nil {
 			return w.served
 		}
-		return slices.Clone(i.Config.Records) // saving them resolves links
+		return i.Config.Records
 	}
 	if i.Result, errWalk = w.run(ctx, Command{}); w.dir == nil {
 		return i, errWalk
