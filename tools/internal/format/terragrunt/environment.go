@@ -28,16 +28,16 @@ const (
 )
 
 func (c *calls) getEnv(name string, others []cty.Value) (cty.Value, error) {
-	if len(others) != 1 || others[0].Type() != cty.String || others[0].IsNull() {
-		return cty.NilVal, errors.New("get_env without a default")
-	}
-	switch c.env {
-	case maskedEnv:
-		return cty.StringVal(config.UnknownText), nil
-	case processEnv:
+	if c.env == processEnv {
 		if value, isSet := c.LookupEnv(name); isSet {
 			return cty.StringVal(value), nil
 		}
+	}
+	if len(others) != 1 || others[0].Type() != cty.String || others[0].IsNull() {
+		return cty.NilVal, errors.New("get_env without a default")
+	}
+	if c.env == maskedEnv {
+		return cty.StringVal(config.UnknownText), nil
 	}
 	return others[0], nil
 }

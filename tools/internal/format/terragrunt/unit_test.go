@@ -90,14 +90,14 @@ func TestLayout(t *testing.T) {
 	must(t, os.Symlink(top, link))
 	u, err := NewEvaluator(top, nil).Unit(filepath.Join(link, "live/prod/db"))
 	must(t, err)
-	got := [][]string{texts(u.Dependencies), texts(u.HookCommands), {u.Binary.Text, u.DownloadDir.Text}, nil}
+	got := [][]string{texts(u.Dependencies), texts(u.HookCommands), {u.DownloadDir.Text}, nil}
 	for _, g := range u.Generated {
 		got[3] = append(got[3], g.Path.Text)
 	}
 	want := [][]string{
 		{filepath.Join(link, "live/prod/json"), filepath.Join(link, "live/prod/bare")},
 		{"plan"},
-		{"terraform", filepath.Join(link, "live/cache")},
+		{filepath.Join(link, "live/cache")},
 		{"paths.txt", "versions.tf", "backend.tf"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

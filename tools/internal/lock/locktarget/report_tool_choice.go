@@ -54,9 +54,10 @@ func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, w
 			"  Then run: %s\n  If a file is outdated, delete it", abridged(files), advice, hub.LockCommand()))
 	}
 	warnings = append(warnings, unreadFileWarnings(g, needs, versions)...)
-	if places := overruledBinaries(g); len(places) > 0 {
-		warnings = append(warnings, fmt.Sprintf("under with_mirror, Terragrunt runs the mirror's %s in place of terraform_binary: %s.\n"+
-			"  Remove that attribute, or choose Terraform or OpenTofu with use_tofu of tf.download in MODULE.bazel", tool, abridged(places)))
+	if places := refusedBinaries(g); len(places) > 0 {
+		warnings = append(warnings, fmt.Sprintf("with_mirror refuses to run a Terragrunt unit unless its terraform_binary names %s: %s.\n"+
+			"  Remove that attribute, or pass Terragrunt --tf-path. To choose Terraform or OpenTofu, set use_tofu of tf.download",
+			tool, abridged(places)))
 	}
 	return distinct(stops), append(warnings, overruledTerragrunt(g)...)
 }
@@ -217,20 +218,17 @@ func nearestChoices(top string, dirs []string) (found [][]toolfile.Choice) {
 	return found
 }
 
-// overruledBinaries describes each terraform_binary of a unit that is not simply the name of the tool.
-func overruledBinaries(g gathered) (places []string) {
+// refusedBinaries describes each terraform_binary of a unit that is not known to name the tool.
+func refusedBinaries(g gathered) (places []string) {
 	tree, units := g.rules.tree, matchedUnits(g)
 	if len(units) == 0 || !mentionsBinary(tree) {
 		return nil
 	}
 	evaluator := terragrunt.NewEvaluator(g.dir, nil)
+	evaluator.LookupEnv = nil
 	for _, dir := range units {
-		u, err := evaluator.Unit(tree.Abs(dir))
-		if err != nil { // reading the units has reported it
-			continue
-		}
-		if binary := cmp.Or(u.Binary.Text, u.Binary.Unknown.Text); binary != "" && binary != string(g.Lock.Request.Tool) {
-			places = append(places, fmt.Sprintf("%s:%d", g.relative(u.Binary.File), u.Binary.Line))
+		if binary, isOther := evaluator.OtherBinary(tree.Abs(dir), g.Lock.Request.Tool); isOther {
+			places = append(places, fmt.Sprintf("%s:%d", g.relative(binary.File), binary.Line))
 		}
 	}
 	return places

@@ -1,0 +1,69 @@
+package wrapper
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/onpath"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// with_mirror sets TG_TF_PATH, which wins over a unit's terraform_binary. Terraform in place of OpenTofu would ignore the *.tofu files,
+// and destroy their resources. A team's script may select the account or the workspace.
+
+// TerragruntTool is Terragrunt's variable for the program that it runs.
+const TerragruntTool = "TG_TF_PATH"
+
+// TerragruntToolFlag is the variable in which the shim passes on the value of Terragrunt's --tf-path.
+const TerragruntToolFlag = "TFMIRROR_TERRAGRUNT_TF_PATH"
+
+// ErrOtherBinary stops a command for which plain Terragrunt would start another program.
+var ErrOtherBinary = errors.New("the unit's terraform_binary would be overruled")
+
+// checkUnitBinary returns ErrOtherBinary, unless the user has chosen the program, which overrules terraform_binary without us too.
+func checkUnitBinary(c command, place locate.Place) error {
+	if c.environ.Get(TerragruntToolFlag) != "" || !onpath.IsOurs(filepath.Dir(c.environ.Get(TerragruntTool))) {
+		return nil
+	}
+	dir := cmp.Or(place.Unit, place.OutputsOf(), place.Dir)
+	if !slices.ContainsFunc(filekind.UnitFiles, func(name string) bool { return fsutil.Exists(filepath.Join(dir, name)) }) {
+		return nil
+	}
+	everything := filepath.VolumeName(dir) + string(filepath.Separator) // the unit, or a file that it includes, may be outside the checkout
+	binary, isOther := terragrunt.NewEvaluator(everything, nil).OtherBinary(dir, c.Tool)
+	if !isOther {
+		return nil
+	}
+	hasShim := c.environ.Get(TerragruntDir) != ""
+	isOtherTool := binary.Text == string(provider.Terraform) || binary.Text == string(provider.OpenTofu)
+	at := fmt.Sprintf("%s:%d", fsutil.Relative(place.Checkout, binary.File), binary.Line)
+	choose := "pass Terragrunt --tf-path="
+	if !hasShim {
+		choose = "set " + TerragruntTool + "="
+	}
+	switch {
+	case isOtherTool:
+		return fmt.Errorf("%w: %s names %s, but this repository locks %s.\n"+
+			"Run that unit with your own Terragrunt, outside with_mirror and the short commands. "+
+			"To switch it to %[4]s, remove the attribute, and rename or convert what only %[3]s can read",
+			ErrOtherBinary, at, binary.Text, c.Tool)
+	case dir == place.Dir && !hasShim: // the user, or that very program, may have started this command
+		if c.line.PlansOrApplies() {
+			c.warn("if Terragrunt has started this command, the locked %s runs in place of the terraform_binary at %s. "+
+				"To run that program, %sPROGRAM", c.Tool, at, choose)
+		}
+		return nil
+	case binary.Unknown.IsSet():
+		return fmt.Errorf("%w: %s may name another program than %s, and cannot be evaluated without Terragrunt.\n"+
+			"To run the locked %[3]s, remove the attribute, or %s%[3]s", ErrOtherBinary, at, c.Tool, choose)
+	}
+	return fmt.Errorf("%w: %s names another program than %s.\nTo keep a script that starts the %[3]s on PATH, %sSCRIPT. "+
+		"To run the locked %[3]s itself, remove the attribute", ErrOtherBinary, at, c.Tool, choose)
+}
