@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
 // hasLine reports whether providers.json has a line with a version.
@@ -78,4 +79,33 @@ func TestForgedUnusedLineFailsTheCheck(t *testing.T) {
 			w.lock(codeNetwork, "--check", base)
 		})
 	}
+}
+
+// The directories call different subdirectories of one repository. dev leaves the tag after prod.
+func TestReplacedTagServesARollback(t *testing.T) {
+	w := newGitTeam(t)
+	w.repository.Tag("v1.1.0", w.push("first"))
+	call := func(dir, subdir, ref string) {
+		w.write(dir+"/main.tf", moduletest.Call("shared", sharedRepository+subdir+"?ref="+ref, "")+localBackend)
+		w.lock(0)
+		w.commit()
+	}
+	rollBack := func() {
+		w.git("restore", "--source=good", "prod")
+		w.gate(0)
+		w.git("restore", "prod")
+	}
+	call("dev", "", "v1.0.0")
+	call("prod", "//first", "v1.0.0")
+	w.git("tag", "good")
+	call("prod", "//first", "v1.1.0")
+	rollBack()
+	call("dev", "", "v1.1.0")
+
+	w.source = sourceAt("v1.0.0")
+	w.repository.Tag("v1.0.0", w.push("unseen"))
+	w.lock(0, "--check")
+	w.expectHeldBack(w.lock(0, "--upgrade", "--json"))
+	w.expectSame("the commit of the unused tag", w.first, w.locked().Commit)
+	rollBack()
 }

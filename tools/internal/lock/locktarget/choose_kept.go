@@ -3,6 +3,7 @@ package locktarget
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -115,6 +116,8 @@ func (c choice) uses(source, version string) bool {
 // excuseUnused drops the failures of the lines that nothing uses. Locking removes such a line. A check excuses only what is committed, or
 // the base has, because a later change could select a forged package without a request.
 func excuseUnused(report *verifier.Report, g gathered, c choice) {
+	// A tag that has moved keeps its commit for a rollback, and holds back no upgrade.
+	maps.DeleteFunc(report.MovedTags, func(name string, _ error) bool { return c.plan.IsUnused(c.Mirror, module.Shown(name), "") })
 	report.Rows = slices.DeleteFunc(report.Rows, func(row verifier.Row) bool {
 		if row.Error == nil || !c.plan.IsUnused(c.Mirror, row.Source, row.Version) {
 			return false

@@ -26,10 +26,11 @@ func TestUnusedVersions(t *testing.T) {
 			r.lock("")
 			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0; acme/widget 1.3.0")
 		},
-		"a team with one version has none": func(r *repository) {
+		"a team with one version has one too, and the report omits the one that leaves": func(r *repository) {
 			r.lock(widgetTo + "1.2.0")
 			r.lock("--upgrade")
-			r.mirrors("acme/widget 1.3.0")
+			r.mirrors("acme/widget 1.2.0 unused; acme/widget 1.3.0")
+			r.reports("dev: upgraded acme/widget 1.2.0 1.3.0 (upgrade)", "prod: upgraded acme/widget 1.2.0 1.3.0 (upgrade)")
 		},
 		"--prune drops it": func(r *repository) {
 			r.lock("--prune")
@@ -71,6 +72,55 @@ func TestUnusedVersions(t *testing.T) {
 	}.run(t, withWidget, func(r *repository) {
 		r.lock(widgetTo + "1.1.0 --root=//dev")
 		r.lockAndCommit(widgetTo + "1.2.0 --root=//dev")
+	})
+}
+
+func TestUnusedTags(t *testing.T) {
+	const first, second, third = "shared.git?ref=v1.0.0", "shared.git?ref=v1.1.0", "shared.git?ref=v1.2"
+	calls := func(r *repository, source string) {
+		r.Helper()
+		r.root("prod", source)
+		r.lock("")
+	}
+	stories{
+		"it stays, also through an upgrade": func(r *repository) {
+			r.lock("--upgrade")
+			r.mirrors(first + " a unused; " + second + " b")
+		},
+		"the next unused tag takes its place": func(r *repository) {
+			calls(r, third)
+			r.mirrors(second + " b unused; " + third + " c")
+		},
+		"one that may move stays until an upgrade would take its present content": func(r *repository) {
+			calls(r, third)
+			calls(r, second)
+			r.mirrors(second + " b; " + third + " c unused")
+			r.lock("--upgrade")
+			r.mirrors(second + " b")
+		},
+		"it stays if a branch replaces it, but a branch does not stay": func(r *repository) {
+			calls(r, mainBranch)
+			r.mirrors(second + " b unused; " + mainBranch + " c")
+			calls(r, first)
+			r.mirrors(first + " a")
+		},
+		"it leaves with the last call of its repository": func(r *repository) {
+			calls(r, "")
+			r.mirrors("")
+		},
+		"--prune drops it": func(r *repository) {
+			r.lock("--prune")
+			r.mirrors(second + " b")
+		},
+	}.run(t, func(r *repository) {
+		for _, commit := range []string{"a", "b", "c"} {
+			r.push(mainBranch, commit)
+		}
+		r.tag(first, "a")
+		r.tag(second, "b")
+		r.tag(third, "c")
+		calls(r, first)
+		calls(r, second)
 	})
 }
 
