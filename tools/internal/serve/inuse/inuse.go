@@ -23,6 +23,10 @@ var ErrApplying = errors.New("a running apply, test or similar command needs the
 // pollInterval is how often a process asks again about a lock or about another process.
 const pollInterval = 50 * time.Millisecond
 
+// patience is how long an apply waits for its locks. A Bazel server that is stopped while it collects garbage never gives up its own.
+// Tests change it.
+var patience = 10 * time.Second
+
 // Guard stands for some files that are replaced together. The zero value stands for none.
 type Guard struct {
 	Dir  string // has the lock of an apply
@@ -50,6 +54,8 @@ func Hold(ctx context.Context, guards []Guard, programs []string) (release func(
 	if len(dirs)+len(cacheLocks) == 0 {
 		return func() {}
 	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	return holdShared(ctx, dirs, cacheLocks)
 }
 

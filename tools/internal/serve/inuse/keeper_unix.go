@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -33,7 +34,7 @@ func init() {
 	}
 }
 
-// holdShared returns when the keeper has the locks.
+// holdShared returns when the keeper has the locks, or when ctx ends. The keeper then still takes those that become available.
 func holdShared(ctx context.Context, dirs, files []string) (release func()) {
 	program, _ := os.Executable() // without it, Start fails
 	keeper := &exec.Cmd{
@@ -44,25 +45,27 @@ func holdShared(ctx context.Context, dirs, files []string) (release func()) {
 	if err != nil || keeper.Start() != nil {
 		return func() {}
 	}
-	stop := context.AfterFunc(ctx, func() { _ = keeper.Process.Kill() })
+	stop := context.AfterFunc(ctx, func() { _ = output.Close() })
+	defer stop()
 	_, _ = io.Copy(io.Discard, output)
-	stop() // an interrupted apply still runs for a while
 	return func() {
 		_ = keeper.Process.Kill()
 		_ = keeper.Wait()
 	}
 }
 
-// keep closes its output when it has the locks, and returns when its parent has ended.
+// keep closes its output when each lock is taken or has failed, and returns when its parent has ended.
 func keep(parent int, paths []string) {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP) // a supervisor may signal every process of a job
 	closeInherited()
+	var locking sync.WaitGroup
 	for _, path := range paths {
-		for isExcluded(lockShared(path, parent)) && os.Getppid() == parent {
-			time.Sleep(pollInterval)
-		}
+		locking.Go(func() { lockShared(path, parent) })
 	}
-	_ = os.Stdout.Close()
+	go func() {
+		locking.Wait()
+		_ = os.Stdout.Close()
+	}()
 	for os.Getppid() == parent {
 		time.Sleep(pollInterval)
 	}
@@ -78,22 +81,21 @@ func closeInherited() {
 }
 
 // lockShared takes a record lock, as Bazel does, on a directory or a file. The length of the lock names the keeper and its parent.
-func lockShared(path string, parent int) error {
+// After any error, nothing is kept.
+func lockShared(path string, parent int) {
 	fd, err := unix.Open(path, unix.O_RDONLY, 0)
 	if errors.Is(err, unix.ENOENT) {
 		fd, err = unix.Open(path, unix.O_RDONLY|unix.O_CREAT, 0o644)
 	}
 	if err != nil {
-		return nil // nothing is kept
+		return
 	}
-	err = unix.FcntlFlock(uintptr(fd), unix.F_SETLK, &unix.Flock_t{Type: unix.F_RDLCK, Len: int64(os.Getpid())<<32 | int64(parent)})
-	if err != nil {
-		_ = unix.Close(fd)
+	lock := unix.Flock_t{Type: unix.F_RDLCK, Len: int64(os.Getpid())<<32 | int64(parent)}
+	if unix.FcntlFlock(uintptr(fd), unix.F_SETLK, &lock) != nil { // comes first, since a file system may lock without being able to wait
+		// EACCES can mean another holder or a lasting refusal. Only the kernel knows which, so it does the waiting.
+		_ = unix.FcntlFlock(uintptr(fd), unix.F_SETLKW, &lock)
 	}
-	return err
 }
-
-func isExcluded(err error) bool { return errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) }
 
 // holderOf only asks, so it needs no right to write to another user's directory. process is the keeper's parent, or 0 if the keeper counts
 // processes differently, as in a container.
