@@ -23,8 +23,8 @@ import (
 var ErrPlanOutdated = errors.New("a module has changed since the plan was saved")
 
 // BeginPlan comes before a plan, since another command may replace a copy meanwhile. finish returns the packages for the plan's mark.
-// It is nil if no copy has been served. called has the records of the configuration, since the copy of a removed call stays.
-func (l *Locked) BeginPlan(dataDir string, called []config.Record) (finish func() map[string]planmark.Package) {
+// It is nil if no copy has been served. c tells which copies the plan uses, since there are others for tests and removed calls.
+func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func() map[string]planmark.Package) {
 	d := openDirectory(l, dataDir)
 	if maps.DeleteFunc(d.stamps, func(_ string, s stamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
 		return nil
@@ -34,7 +34,7 @@ func (l *Locked) BeginPlan(dataDir string, called []config.Record) (finish func(
 		for key, s := range d.stamps {
 			packages[key] = planmark.Package{Name: s.revision(), Content: s.Content, Rewritten: d.copyOf(key).Rewritten(s.Files)}
 		}
-		for _, r := range called {
+		for _, r := range c.Planned {
 			if pkg, isServed := packages[r.Key]; isServed {
 				pkg.Version, pkg.Dir = r.Version, filepath.ToSlash(filepath.Join(d.spelled, r.Key))
 				packages[r.Key] = pkg

@@ -29,7 +29,7 @@ func (c command) appliedPlan() planmark.Plan {
 // runMarking is run for `plan -out`. If there is anything to mark, the wrapper stays the tool's parent, as it does for a fast plan.
 func runMarking(ctx context.Context, c command, dir directory) (int, error) {
 	source := tgcache.Cache{Tool: c.Tool}.BeginPlan(dir.Copy)
-	modules := dir.locked.BeginPlan(c.environ.Get("TF_DATA_DIR"), dir.config().Records)
+	modules := dir.locked.BeginPlan(c.environ.Get("TF_DATA_DIR"), dir.config().Configuration)
 	c.outlivesTool = source != nil || modules != nil
 	file := fsutil.Absolute(c.dir, c.line.Value("out"))
 	before := digest.Stat(file)

@@ -262,6 +262,27 @@ func TestEncryptedPlanIgnoresTheCopyOfARemovedCall(t *testing.T) {
 	w.want(0, "apply", "apply", "saved")
 }
 
+// A module may be named test, which makes the keys of its calls look like those of a test.
+func TestEncryptedPlanIgnoresOnlyTheModulesOfTests(t *testing.T) {
+	w := encryptingCheckout(t)
+	const callsLocal = `module "test" { source = "./setup" }`
+	visit := func(revision, main string) {
+		w.pullBranch(revision)
+		w.write("setup/main.tf", w.read("main.tf"))
+		w.write("main.tf", main)
+		w.want(0, "init", "init")
+	}
+	w.write("main.tftest.hcl", "run \"setup\" {\n  module { source = \"./setup\" }\n}\n")
+	visit("first", callsLocal)
+	w.want(0, "plan", "plan", "-out=with_call")
+	visit("first", `resource "terraform_data" "own" {}`)
+	w.want(0, "plan", "plan", "-out=without_call")
+
+	visit("second", callsLocal)
+	w.wantIn(w.want(1, "", "apply", "with_call").Stderr, served.ErrPlanOutdated.Error())
+	w.want(0, "apply", "apply", "without_call")
+}
+
 // Its changes are hidden, so a refusal could be false.
 func TestFreshJobAppliesAnEncryptedPlanThatHasPacked(t *testing.T) {
 	w := encryptingCheckout(t)

@@ -75,7 +75,7 @@ func (m *Modules) Guard() inuse.Guard { return m.locked().Guard("") }
 
 // BeginPlan comes before a plan. finish marks its file with the packages of the copies.
 func (m *Modules) BeginPlan() (finish func(file string) error) {
-	packages := m.locked().BeginPlan("", m.Config.Records)
+	packages := m.locked().BeginPlan("", m.Config)
 	return func(file string) error {
 		if packages == nil {
 			return nil
