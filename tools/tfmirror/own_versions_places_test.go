@@ -31,6 +31,46 @@ func (w *team) restoreAsAdvised(message string) {
 	w.git(append([]string{"-C", "dev"}, strings.Fields(command[1])...)...)
 }
 
+// addAsAdvised adds the indented lines of a message to the versions files that it names, or to their sections.
+func (w *team) addAsAdvised(message string) {
+	w.Helper()
+	pattern := regexp.MustCompile(`(?:the section (\w+ ".*") of )?(\S*locked\.tfversions):\n((?:    .*\n)+)`)
+	advice := pattern.FindAllStringSubmatch(message, -1)
+	if advice == nil {
+		w.Fatalf("nothing to add in:\n%s", message)
+	}
+	for _, parts := range advice {
+		if section, file, lines := parts[1], parts[2], parts[3]; section != "" {
+			w.replace(file, section+" {\n", section+" {\n"+lines)
+		} else {
+			w.write(file, w.read(file)+lines)
+		}
+	}
+}
+
+func TestAdvisedSectionSurvivesAGenerator(t *testing.T) {
+	w := newAheadTeam(t)
+	file := w.read(versionsOfDir("dev"))
+	w.remove(versionsOfDir("dev"))
+	section := regexp.MustCompile(`directory "dev" \{\n`).FindString(w.lock(codeInput))
+	w.write(tfversions.FileName, section+file+"}\n")
+	w.expectChanges(w.relock("--json"))
+	w.expectSame("dev has a file", "", w.read(versionsOfDir("dev")))
+	w.expectBoth(versionOfEnvironment)
+	w.gate(0)
+}
+
+func TestDeletedFileIsNotReplacedByASection(t *testing.T) {
+	w := newAheadTeam(t)
+	w.write("module/main.tf", needs("widget", "~> 1.0"))
+	w.lockAndCommit()
+	w.write("module/variables.tf", "variable \"name\" {}\n")
+	w.remove(versionsOfDir("module"))
+	w.expectNothingWritten("--deleted=module")
+	w.relock("--deleted=module")
+	w.expectSame("role", tfversions.Directory, w.recordOf("module").Role)
+}
+
 func TestDeletedVersionsFileIsNotReplaced(t *testing.T) {
 	w := newAheadTeam(t)
 	w.git("rm", versionsOfDir("dev"))

@@ -4,9 +4,11 @@ package main
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -57,6 +59,47 @@ func TestRenamedDirectoryIsNotPlannedWithAnotherVersion(t *testing.T) {
 
 	c.git("mv", "prod", "live")
 	c.plansWith("live", "1.0.0")
+}
+
+func TestDirectoryWhoseVersionsFileWasDeletedIsNotPlanned(t *testing.T) {
+	c := newTrialWithBystanders(t)
+	c.root("excluded", "demo", "~> 1.0", "subnet", "~> 1.0")
+	c.write(versionsOfDir("excluded"), c.read(versionsOfDir("next")))
+	c.commit()
+	c.remove(versionsOfDir("excluded"))
+	c.remove(versionsOfDir("dev"))
+	c.isNotPlanned(locktarget.ErrDeletedVersions, "dev")
+	c.plansWith("excluded", "1.0.0")
+	c.restoreAsAdvised(c.observe("dev", c.withMirror("terraform", "plan")...).output)
+	c.plansWith("dev", "1.1.0")
+}
+
+// A revert takes the provider out of the code and out of the versions file at once, but not out of the state.
+func TestAdviceOfInitKeepsARevertedProvider(t *testing.T) {
+	c := newTrialWithBystanders(t)
+	c.write("bare/main.tf", localBackend)
+	c.write(".gitignore", c.read(".gitignore")+"*.tfstate*\n")
+	c.commit()
+	dirs := []string{"dev", "bare"}
+	for _, dir := range dirs {
+		c.write(dir+"/other_override.tf", needs("other", "1.1.0"))
+		c.write(dir+"/other.tf", "resource \"demo_file\" \"a\" {\n  provider = other\n  path = \"ignored\"\n  content = \"a\"\n}\n")
+	}
+	c.lockAndCommit()
+	for _, dir := range dirs {
+		c.passes(c.runLocked(dir, "terraform init; terraform apply -auto-approve"))
+	}
+	c.git("revert", "--no-edit", "HEAD")
+	c.remove("bare/" + stage.LockFile)
+	for _, dir := range dirs {
+		c.addAsAdvised(c.runLocked(dir, "terraform init").output)
+	}
+	c.lock(0)
+	for _, dir := range dirs {
+		o := c.passes(c.runLocked(dir, "terraform init; terraform plan"))
+		c.expectSame("other has run in "+dir, true, slices.Contains(o.providers, "other@1.1.0"))
+	}
+	c.gate(0)
 }
 
 func TestNewDirectoryInASparseCheckoutIsPlanned(t *testing.T) {

@@ -32,26 +32,41 @@ type Checkout struct {
 
 // Record returns that of a directory of the workspace, or nil if it has none.
 func (c Checkout) Record(dir string) (*Record, error) {
+	r, _, err := c.find(dir)
+	return r, err
+}
+
+// PlaceOf returns where the record of a directory is. Without one, that is the directory's own file.
+func (c Checkout) PlaceOf(dir string) (Place, error) {
+	r, home, err := c.find(dir)
+	if r == nil {
+		return Place{Dir: dir, Home: dir}, err
+	}
+	return Place{Dir: dir, Home: home, Role: r.Role, ID: r.ID}, err
+}
+
+// find also returns the directory of the record's file.
+func (c Checkout) find(dir string) (_ *Record, home string, _ error) {
 	for above := dir; above != path.Dir(above); {
 		above = path.Dir(above)
 		r, err := c.section(above, dir)
 		if err != nil || r != nil && r.Role == GeneratedUnit { // the unit's own file has come with its template
-			return r, err
+			return r, above, err
 		}
 	}
 	own, err := c.read(dir, "")
 	if err != nil || dir == c.Top {
-		return own["."], err
+		return own["."], dir, err
 	}
 	switch section, err := c.section(c.Top, dir); {
 	case err != nil:
-		return nil, err
+		return nil, "", err
 	case section == nil:
-		return own["."], nil
+		return own["."], dir, nil
 	case own["."] != nil:
-		return nil, TwoRecords(dir, path.Join(c.Top, FileName))
+		return nil, "", TwoRecords(dir, path.Join(c.Top, FileName))
 	default:
-		return section, nil
+		return section, c.Top, nil
 	}
 }
 

@@ -23,6 +23,8 @@ const header = "# Written by tflock. Commit this file. " +
 // sectionTypes are the block types of the roles.
 var sectionTypes = map[Role]string{Directory: "directory", SharedModule: "shared_module", GeneratedUnit: "generated_unit"}
 
+func sectionHeading(role Role, dir string) string { return sectionTypes[role] + " " + quote(dir) }
+
 // Format returns the text of the file. Sources omit the default host of the tool.
 func (f File) Format(tool provider.Tool) []byte {
 	w := writer{Buffer: bytes.NewBufferString(header), tool: tool}
@@ -31,7 +33,7 @@ func (f File) Format(tool provider.Tool) []byte {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(f)) {
 		if dir != "." {
-			w.nest(sectionTypes[f[dir].Role]+" "+quote(dir), func(w writer) { w.record(f[dir]) })
+			w.nest(sectionHeading(f[dir].Role, dir), func(w writer) { w.record(f[dir]) })
 		}
 	}
 	return w.Bytes()

@@ -75,6 +75,7 @@ func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*Loc
 		if err := report.compareWithBase(ctx, o, g, result.final); err != nil {
 			report.Notes = append(report.Notes, report.describeSkipped(err))
 		}
+		report.Warnings = append(report.Warnings, droppedProviderWarnings(g, result.final, report.base.Book)...)
 		return report, context.Cause(ctx)
 	}
 

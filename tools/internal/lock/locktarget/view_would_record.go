@@ -17,6 +17,7 @@ type Forecast struct {
 	NeedsTip    []string           // the branches of which the directory would get the tip
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
+	Deleted     error              // with which it would refuse to replace a deleted versions file
 
 	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }
@@ -53,11 +54,10 @@ func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, di
 			break
 		}
 	}
-	f.IsCovered, f.Record = true, c.Book[dir]
-	for _, consumer := range c.plan.Consumers {
-		if isOfDir(consumer) {
-			f.NeedsTip = append(f.NeedsTip, newCatalog(g).JoinedBranches(c.plan, consumer)...)
-		}
+	own := slices.DeleteFunc(slices.Clone(c.plan.Consumers), func(consumer *pin.Consumer) bool { return !isOfDir(consumer) })
+	f.IsCovered, f.Record, f.Deleted = true, c.Book[dir], checkRecordsNotDeleted(ctx, g, own)
+	for _, consumer := range own {
+		f.NeedsTip = append(f.NeedsTip, newCatalog(g).JoinedBranches(c.plan, consumer)...)
 	}
 	return f, nil
 }

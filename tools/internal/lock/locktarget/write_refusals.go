@@ -12,6 +12,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/shell"
@@ -72,42 +74,53 @@ func checkNotDeleted(ctx context.Context, g gathered, c choice) error {
 		return nil
 	}
 	head.IsOffline = true
-	restore := func(name string) string {
-		return "To restore it, run:\n    " + shell.Words("git", "restore", "--source=HEAD", "--staged", "--worktree", ":/"+head.Path(name))
-	}
 	if len(g.mirror.text) == 0 {
 		text, _ := head.Read(ctx, g.mirror.name) // there may be no commit, or no such file
 		file, _ := mirrorjson.Parse(text)
 		hasRange := slices.ContainsFunc(slices.Collect(maps.Keys(file.Record)), func(key string) bool { return !fact.IsCommitKey(key) })
 		if len(file.Manual()) > 0 || hasRange && !file.IsFormer() {
 			return fmt.Errorf("%s %w or emptied, and has the only record of hand-written requirements or their versions. %s\n"+
-				"To drop those, write [] into the file", g.mirror.name, ErrDeletedVersions, restore(g.mirror.name))
+				"To drop those, write [] into the file", g.mirror.name, ErrDeletedVersions, howToRestore(g, g.mirror.name))
 		}
 	}
-	var created []string
-	for _, edit := range c.edits {
-		if edit.old == nil {
-			created = append(created, edit.name)
+	return checkRecordsNotDeleted(ctx, g, c.plan.Consumers)
+}
+
+// checkRecordsNotDeleted is the part of checkNotDeleted that also stops a plan.
+func checkRecordsNotDeleted(ctx context.Context, g gathered, consumers []*pin.Consumer) error {
+	tool, required := g.Lock.Request.Tool, map[string][]string{} // sources, by directory
+	for _, c := range consumers {
+		dir := c.LockDir()
+		if !c.IsRecorded() || c.FollowsCallers() || g.input.Now.Book[dir] != nil || g.input.IsDeleted(dir) {
+			continue
+		}
+		for a := range c.Config.Constraints {
+			required[dir] = append(required[dir], a.String())
+		}
+		for _, call := range c.Config.Calls {
+			source, _ := module.ParseSource(call.Source, tool) // no block has an invalid one
+			required[dir] = append(required[dir], module.WithoutCommit(source.Package))
 		}
 	}
-	if len(created) == 0 {
-		return nil
-	}
-	tree, _ := g.trees.Of(ctx, head) // what Git cannot supply is no evidence
-	texts, _ := head.ReadAll(ctx, tree, created)
-	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		file, _ := tfversions.Parse(name, texts[name], g.Lock.Request.Tool)
-		for key, had := range file {
-			dir := path.Join(path.Dir(name), key)
-			isSelectedAnew := func(b tfversions.Block) bool { return len(c.Book[dir].All().Of(b.Source)) > 0 }
-			if g.input.Now.Book[dir] == nil && !g.input.IsDeleted(dir) && had.Role != tfversions.SharedModule &&
-				slices.ContainsFunc(had.Blocks, isSelectedAnew) {
-				return fmt.Errorf("%s %w, but the code that it locks remains. %s\nTo select the versions anew, add %s",
-					name, ErrDeletedVersions, restore(name), shell.Word("--deleted="+dir))
-			}
+	checkout := tfversions.Checkout{Dir: g.dir, Top: path.Dir(g.mirror.name), Tool: tool}
+	for _, had := range checkout.Deleted(ctx, slices.Sorted(maps.Keys(required))...) {
+		if !slices.ContainsFunc(had.Blocks, func(b tfversions.Block) bool { return slices.Contains(required[had.Dir], b.Source) }) {
+			continue
 		}
+		advice := howToRestore(g, had.File)
+		if had.Role == tfversions.InOwnFile && had.Dir != checkout.Top {
+			advice += "\n" + tfversions.HowToSurviveGenerator(had.Dir, checkout.Top)
+		}
+		return fmt.Errorf("%s %w, but the code that it locks remains. %s\nTo select the versions anew, run: %s",
+			had.File, ErrDeletedVersions, advice, hub.LockCommand(shell.Word("--deleted="+had.Dir)))
 	}
 	return nil
+}
+
+// howToRestore is for a file that HEAD has.
+func howToRestore(g gathered, name string) string {
+	head, _ := git.At(g.dir, "HEAD")
+	return "To restore it, run:\n    " + shell.Words("git", "restore", "--source=HEAD", "--staged", "--worktree", ":/"+head.Path(name))
 }
 
 // checkNotIgnored fails if other checkouts would not get a new file. If Git ignores mirror_json too, the workspace is not meant for Git.

@@ -26,6 +26,7 @@ type Forecast struct {
 	NeedsTip    []string           // the branches of which the directory would get the tip
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
+	Deleted     error              // with which it would refuse to replace a deleted versions file
 
 	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }

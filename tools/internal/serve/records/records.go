@@ -30,6 +30,7 @@ type Reader struct {
 
 	mirror    stage.Mirror
 	tool      provider.Tool
+	checkout  tfversions.Checkout // zero unless In has made the Reader
 	read      func(dir string) (*tfversions.Record, error)
 	former    func() (*former.Index, error)
 	forecasts func(dir string) (Forecast, error)
@@ -54,7 +55,10 @@ func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
 	if checkout == "" {
 		return New(mirror, tool, nil)
 	}
-	return New(mirror, tool, tfversions.Checkout{Dir: checkout, Top: path.Dir(mirror.MirrorJSON), Tool: tool}.Record)
+	files := tfversions.Checkout{Dir: checkout, Top: path.Dir(mirror.MirrorJSON), Tool: tool}
+	r := New(mirror, tool, files.Record)
+	r.checkout = files
+	return r
 }
 
 func onceEach[T any](compute func(dir string) (T, error)) func(dir string) (T, error) {
