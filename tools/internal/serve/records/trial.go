@@ -18,43 +18,61 @@ import (
 )
 
 // dev applies ref=feature without locking it, and returns to ref=main after the merge. Its record has not changed, so it gets the commit of
-// main from before the merge, and a plan would destroy the feature. Only the clone of the trial shows that, until it is replaced.
+// main from before the merge, and a plan would destroy the feature. Only the copy of the trial shows that, until it is replaced.
 
 // ErrBehindTrial stops a plan after such a return.
 var ErrBehindTrial = errors.New("the locked commit is older than the code that this directory has tried from another ref")
 
 const tipTimeout = 20 * time.Second
 
-// NoteTrial comes before a locked package replaces a Git clone of another ref. If the package is behind that clone, it adds the commit to a
-// file, by its branch. The clone must be that of a Git source: the .git of an archive could configure commands.
+// NoteTrial comes before a locked package replaces a Git clone of another ref. If the package is behind that clone, it calls NoteReturn.
+// The clone must be that of a Git source: the .git of an archive could configure commands.
 func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.RemoteModule) error {
-	branch, commit := module.WithoutCommit(pkg.Source), pkg.Package.Commit
-	source, _ := module.ParseSource(branch, r.tool)
-	if commit == "" || !source.LooksLikeBranch() || !fsutil.Exists(filepath.Join(clone, ".git")) {
+	if _, isBranch := r.branchOf(pkg); !isBranch || !fsutil.Exists(filepath.Join(clone, ".git")) {
 		return nil
 	}
 	runner := git.Runner{Dir: clone, Flags: []string{"--git-dir=.git"}}
-	counts, _ := runner.Line(ctx, "rev-list", "--left-right", "--count", commit+"...HEAD") // fails if the clone lacks that commit
-	if isBehind := strings.HasPrefix(counts, "0\t") && counts != "0\t0"; !isBehind || isTip(ctx, runner, source, commit) {
+	counts, _ := runner.Line(ctx, "rev-list", "--left-right", "--count", pkg.Package.Commit+"...HEAD") // fails if it lacks that commit
+	if isBehind := strings.HasPrefix(counts, "0\t") && counts != "0\t0"; !isBehind {
+		return ctx.Err()
+	}
+	return r.NoteReturn(ctx, file, pkg)
+}
+
+// NoteReturn is for a directory that comes from another ref. It adds the locked commit to a file, by its branch, unless the branch is still
+// at that commit. Then the trial has not been merged, and the plain tool would drop it too.
+func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteModule) error {
+	if _, isBranch := r.branchOf(pkg); !isBranch || r.Tip(ctx, filepath.Dir(file), pkg) == pkg.Package.Commit || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	trials := map[string]string{}
 	fsutil.LoadJSON(file, &trials)
-	trials[branch] = commit
+	trials[module.WithoutCommit(pkg.Source)] = pkg.Package.Commit
 	return fsutil.SavePublicJSON(file, trials)
 }
 
-// isTip asks the server whether a branch is still at a commit. Then the trial has not been merged, and the plain tool would drop it too.
-func isTip(ctx context.Context, runner git.Runner, source module.Source, commit string) bool {
+func (r *Reader) branchOf(pkg stage.RemoteModule) (_ module.Source, isBranch bool) {
+	source, _ := module.ParseSource(module.WithoutCommit(pkg.Source), r.tool)
+	return source, pkg.Package.Commit != "" && source.LooksLikeBranch()
+}
+
+// Tip asks the server for the latest commit of a package's branch. The result is empty if there is no answer, or no branch. Git runs in
+// dir, which must be writable.
+func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) string {
+	source, isBranch := r.branchOf(pkg)
+	if !isBranch {
+		return ""
+	}
 	ctx, cancel := context.WithTimeout(ctx, tipTimeout)
 	defer cancel()
+	url, ref := source.GitRef()
 	name := "HEAD"
-	if _, ref := source.GitRef(); ref != "" {
+	if ref != "" {
 		name = "refs/heads/" + strings.TrimPrefix(ref, "refs/heads/")
 	}
-	runner.Spool = filepath.Dir(runner.Dir)
-	tip, _ := runner.Line(ctx, "ls-remote", "origin", name)
-	return strings.HasPrefix(tip, commit)
+	line, _ := git.Runner{Dir: dir, Spool: dir}.Line(ctx, "ls-remote", "--", url, name)
+	tip, _, _ := strings.Cut(line, "\t")
+	return tip
 }
 
 // CheckTrials returns ErrBehindTrial if a call still has a commit that NoteTrial has added to a file.

@@ -12,20 +12,38 @@ import (
 )
 
 func TestUnitReturnsFromAnUnlockedTrial(t *testing.T) {
-	t.Parallel()
-	b := newRealBed(t, provider.Terraform)
-	b.env = append(b.env, "TG_NO_CAS=true")
-	repository, files := b.reg.Host(gitHost).Repository("infra/modules"), registry.Files{"net/main.tf": gives("locked")}
-	commit := repository.Commit(files)
-	b.lockCommit(mainPackage, commit, files)
-	repository.Branch("feature", repository.Commit(registry.Files{"net/main.tf": gives("tried")})) // which main has too
-	b.unit("dev", catalogURL+"//net?ref=feature")
-	recordstest.Write(t, b.path("dev"), recordstest.Module(mainPackage, commit))
-	b.shows(b.sh(0, "cd dev; terragrunt plan"), "<tried>")
+	bothWays(t, func(b *bed) {
+		repository, files := b.reg.Host(gitHost).Repository("infra/modules"), registry.Files{"net/main.tf": gives("locked")}
+		commit := repository.Commit(files)
+		b.lockCommit(mainPackage, commit, files)
+		tried := repository.Commit(registry.Files{"net/main.tf": resource + gives("tried")})
+		repository.Branch("feature", tried)
+		repository.Branch("main", commit)
+		follow := func(dir, ref string) {
+			b.unit(dir, catalogURL+"//net?ref="+ref)
+			recordstest.Write(b, b.path(dir), recordstest.Module(mainPackage, commit))
+		}
+		for _, dir := range []string{"all/abandoned", "all/merged", "all/updated"} {
+			follow(dir, "feature")
+		}
+		b.sh(0, "cd all; terragrunt run --all apply")
+		follow("all/abandoned", "main")
+		b.shows(b.sh(0, "cd all/abandoned; terragrunt plan"), "1 to destroy") // as with plain Terragrunt
 
-	b.unit("dev", catalogURL+"//net?ref=main")
-	b.shows(b.sh(1, "cd dev; terragrunt plan"), records.ErrBehindTrial.Error())
-	b.shows(b.sh(0, "cd dev; terragrunt validate; rm .terragrunt-cache/*/.tfmirror-trials.json; terragrunt plan"), "<locked>")
+		repository.Branch("main", tried)
+		follow("all/merged", "main")
+		b.shows(b.sh(1, "cd all/merged; terragrunt plan"), records.ErrBehindTrial.Error())
+		b.shows(b.sh(0, "cd all/merged; terragrunt validate; rm .terragrunt-cache/*/.tfmirror-trials.json; terragrunt plan"), "<locked>")
+		follow("all/updated", "main")
+		b.shows(b.sh(1, "cd all/updated; terragrunt plan --source-update"), records.ErrBehindTrial.Error())
+
+		follow("plain", "main")
+		b.fill("plain")
+		follow("plain", "feature")
+		b.run(0, b.terragrunt, "init", "--working-dir=plain", "--tf-path="+b.program)
+		follow("plain", "main")
+		b.shows(b.sh(1, "cd plain; terragrunt plan"), records.ErrBehindTrial.Error())
+	})
 }
 
 func TestFirstVersionsFileKeepsTheCopyAndItsPlan(t *testing.T) {
