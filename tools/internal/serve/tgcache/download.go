@@ -23,7 +23,7 @@ func (c unitCopy) readDownload(ctx context.Context) refill.Clone {
 		return nil
 	}
 	clone := refill.ReadClone(ctx, c.top)
-	linked := c.matchListings()
+	linked := c.matchListings(ctx)
 	if clone == nil {
 		return linked
 	}
@@ -37,7 +37,7 @@ func (c unitCopy) readDownload(ctx context.Context) refill.Clone {
 
 // matchListings compares the copy with the commits in Terragrunt's store. A file is unchanged if any commit has it, because a second
 // download removes nothing. It is edited or deleted if a commit with the most equal names and contents has it otherwise.
-func (c unitCopy) matchListings() refill.Clone {
+func (c unitCopy) matchListings(ctx context.Context) refill.Clone {
 	cache, err := os.UserCacheDir()
 	trees := filepath.Join(cache, "terragrunt", "cas", "store", "trees")
 	listings := fsutil.ListFiles(trees)
@@ -49,7 +49,7 @@ func (c unitCopy) matchListings() refill.Clone {
 		blobs[name] = blobID(c.path(name))
 	}
 	files := refill.Clone{}
-	var closest []string
+	closest := map[string][]string{} // the names in each commit
 	most := 1
 	for _, file := range listings {
 		listing := readListing(filepath.Join(trees, file))
@@ -65,21 +65,34 @@ func (c unitCopy) matchListings() refill.Clone {
 		}
 		if matches > most {
 			most = matches
-			closest = nil
+			clear(closest)
 		}
 		if matches == most {
-			closest = slices.AppendSeq(closest, maps.Keys(listing))
+			closest[filepath.Base(file)] = slices.Collect(maps.Keys(listing))
 		}
 	}
 	if len(closest) == 0 {
 		return nil
 	}
-	for _, name := range closest {
+	for _, name := range c.downloadedNames(ctx, closest) {
 		if !files[name] {
 			files[name] = false
 		}
 	}
 	return files
+}
+
+// downloadedNames returns the files of some commits that match the copy equally well. If only some commits have a file, then either a hook
+// or the branch has deleted it. The server tells which commit Terragrunt has got.
+func (c unitCopy) downloadedNames(ctx context.Context, commits map[string][]string) []string {
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(commits))...))))
+	lacksAny := func(names []string) bool { return len(names) < len(all) }
+	if c.hasVersion() && slices.ContainsFunc(slices.Collect(maps.Values(commits)), lacksAny) {
+		if names, isStored := commits[c.cache.Records.Tip(ctx, filepath.Dir(c.top), c.source.pkg)]; isStored {
+			return names
+		}
+	}
+	return all
 }
 
 // readListing returns the blob IDs in the output of `git ls-tree -r`, by file name.

@@ -3,10 +3,12 @@ package tgcache
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -14,14 +16,51 @@ import (
 var ErrHookEdits = errors.New("the unit's copy differs from the locked source, and restoring it could undo the edits " +
 	"of an init-from-module hook")
 
-// hasDownloadHook reports whether a hook runs when Terragrunt downloads the source.
-func hasDownloadHook(unit terragrunt.Unit) bool {
-	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool { return command.Text == "init-from-module" })
+// downloadCommand is what a hook names if it runs when Terragrunt downloads the source.
+const downloadCommand = "init-from-module"
+
+func hasHook(unit terragrunt.Unit, command string) bool {
+	return slices.ContainsFunc(unit.HookCommands, func(v terragrunt.Value) bool { return v.Text == command })
 }
 
-func mayHaveDownloadHook(unit terragrunt.Unit) bool {
-	isUnknown := func(command terragrunt.Value) bool { return command.Unknown.IsSet() }
-	return hasDownloadHook(unit) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread.IsSet()
+func mayHaveHook(unit terragrunt.Unit, command string) bool {
+	isUnknown := func(v terragrunt.Value) bool { return v.Unknown.IsSet() }
+	return hasHook(unit, command) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread.IsSet()
+}
+
+func mayHaveDownloadHook(unit terragrunt.Unit) bool { return mayHaveHook(unit, downloadCommand) }
+
+// judgeHooks comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
+// replaces the files in names. Terragrunt may have to download on every run, so the command continues unless a hook's work is at stake.
+func (c unitCopy) judgeHooks(unit terragrunt.Unit, old stamp, fresh string, names []string) error {
+	stop := func(names []string) error {
+		return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If Terragrunt must "+
+			"download it, as for a Git filter, set the source's ref to the locked commit, and let no hook change its files before init",
+			ErrRefilled, printable.Few(names))
+	}
+	command := c.cache.Line.Command
+	isInit, isHooked := command == "init", mayHaveHook(unit, "init") || mayHaveHook(unit, command)
+	isEdited := slices.ContainsFunc(names, func(name string) bool { return !c.isAsCloned(name) })
+	added := c.addedFiles(old, fresh)
+	switch {
+	case !isInit && (isHooked || isEdited): // Terragrunt has skipped init with its hooks, or has run them on other files
+		return stop(names)
+	case isHooked && (isEdited || len(added) > 0): // the next run repeats that hook with the locked files
+		return stop(slices.Concat(names, without(added, names)))
+	case mayHaveDownloadHook(unit) && len(added) > 0: // no run repeats it
+		return notLocked("an init-from-module hook may have made these files from another commit: " + printable.Few(added))
+	}
+	return nil
+}
+
+// addedFiles returns those files of the copy that neither a source nor the unit explains.
+func (c unitCopy) addedFiles(old stamp, fresh string) []string {
+	isOwn := c.rules(fresh, nil).IsOwn
+	return slices.DeleteFunc(fsutil.ListFiles(c.top), func(name string) bool {
+		_, isDownloaded := c.clone[name]
+		isOfSource := isDownloaded || old.Files[name] != "" || fsutil.Exists(filepath.Join(fresh, name))
+		return !slices.Contains(c.ofHook, name) && (isOfSource || isOwn(name) || c.isCopied(name))
+	})
 }
 
 // touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
@@ -45,7 +84,7 @@ func keepEdits(unit terragrunt.Unit, edited, outdated []string) (err error) {
 	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
 	const unread = "an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in "
 	switch {
-	case !hasDownloadHook(unit):
+	case !hasHook(unit, downloadCommand):
 		err = notLocked(unread + printable.Few(slices.Concat(edited, outdated)))
 	case len(outdated) == 0:
 		err = notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))

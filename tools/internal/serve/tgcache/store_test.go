@@ -111,7 +111,7 @@ func TestEditedStoreReachesNoUnit(t *testing.T) {
 	b.expect("", registry.Files{link: resource + gives("edited")}) // the repair has not written through the link
 
 	const pastTheShim = `terragrunt stack generate; cd .terragrunt-stack/a; "$UNSHIMMED" plan`
-	b.shows(b.in("past", 1, pastTheShim), tgcache.ErrRefilled.Error(), "!<edited>")
+	b.shows(b.in("past", 0, pastTheShim), "<locked>", "!<edited>")
 	b.shows(b.in("past", 0, pastTheShim), "<locked>", silent)
 }
 
@@ -252,7 +252,7 @@ func TestDataFileOfAFormerDownloadGoesWithoutTheStore(t *testing.T) {
 	b.in("app", 0, `"$UNSHIMMED" plan; `+deleteStore)
 	b.lock(strings.Replace(gitPackage, "v1", "v2", 1), "", v2)
 	b.unit("app", strings.Replace(gitSource, "v1", "v2", 1))
-	b.shows(b.in("app", 1, `"$UNSHIMMED" plan`), tgcache.ErrRefilled.Error())
+	b.in("app", 0, `"$UNSHIMMED" plan`)
 	b.expect(b.copyOf("app"), registry.Files{"net/old.json": ""})
 }
 
