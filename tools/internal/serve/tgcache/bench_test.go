@@ -3,6 +3,7 @@ package tgcache_test
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -56,6 +57,33 @@ func BenchmarkPlanOneUnit(b *testing.B) {
 	b.ReportMetric(totals[1].Seconds()/totals[0].Seconds(), "300/30")
 	b.ReportMetric(float64(len(beds[1].glob("*"+copies))), "copies")
 	b.ReportMetric(float64(len(beds[1].reg.Requests())), "requests")
+}
+
+// The times are those of the CPU, for a command and all that it starts.
+func BenchmarkFilterOneUnit(b *testing.B) {
+	bed := newRealBed(b, provider.Terraform)
+	bed.tag("v1", net("locked"))
+	bed.lock(gitPackage, "", net("locked"))
+	for i := range 600 {
+		bed.unit(fmt.Sprint("unit", i), gitSource)
+	}
+	shell := bed.withMirror(0, "--env=sh")
+	plan := func(start string) time.Duration {
+		bed.must(os.RemoveAll(bed.path("unit0/.terragrunt-cache")))
+		cmd := exec.Command("sh", "-ec", start+"terragrunt run --all --filter ./unit0 -- plan")
+		cmd.Dir, cmd.Env = bed.top, bed.env
+		bed.must(cmd.Run())
+		return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	}
+	var plain, served time.Duration
+	for b.Loop() {
+		plain += plan("TG_TF_PATH='" + bed.program + "' ")
+		served += plan(shell)
+	}
+	report(b, plain, "plain")
+	report(b, served, "served")
+	b.ReportMetric(served.Seconds()/plain.Seconds(), "served/plain")
+	b.ReportMetric(float64(len(bed.glob("*"+copies))), "copies")
 }
 
 // Terragrunt's clone is what its first command takes longer than its second.

@@ -1,0 +1,263 @@
+package tgcache
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// Each unit has a copy of its own, so Fill skips the units that a command's filters are certain to leave out. `terragrunt find` could tell
+// them, but it would execute run_cmd, and start the user's wrapper of Terragrunt once more. Whatever is in doubt here, or differs between
+// releases, selects a unit: a needless copy only costs time, but Terragrunt would download a missing one.
+
+// A filter is a query of Terragrunt's. It selects the units that match all its terms.
+type filter []term
+
+type term struct {
+	kind      termKind
+	isNegated bool
+
+	// Only for byPath and byName. Releases disagree about whether ** can stand for no directory, which possible allows.
+	certain, possible *regexp.Regexp
+	isAbsolute        bool
+
+	addsDependencies, addsDependents bool
+}
+
+type termKind int
+
+const (
+	anyUnit termKind = iota // such as reading=FILE, which only running the unit's functions can answer
+	byPath
+	byName
+	inWorktree // a Git filter, whose units run in a temporary worktree
+)
+
+// options are the flags of a command, and the variables that stand for them.
+type options struct {
+	dir    string // the working directory
+	values func(flag string) []string
+	isSet  func(flags ...string) bool
+}
+
+// linesOf returns the entries in the file that the first of some flags names, or else in the standard one.
+func (o options) linesOf(file string, flags ...string) (lines []string) {
+	for _, flag := range slices.Backward(flags) {
+		if files := o.values(flag); len(files) > 0 {
+			file = files[len(files)-1]
+		}
+	}
+	for line := range strings.Lines(fsutil.Load(fsutil.Absolute(o.dir, file))) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// queries returns the filters that the user has written as such.
+func (o options) queries() []string {
+	if o.isSet("no-filters-file") {
+		return o.values("filter")
+	}
+	return slices.Concat(o.values("filter"), o.linesOf(".terragrunt-filters", "filters-file"))
+}
+
+// filters also has those for which other flags stand.
+func (o options) filters() (filters []filter) {
+	for _, query := range o.queries() {
+		filters = append(filters, parseFilter(query))
+	}
+	for _, line := range o.linesOf(".terragrunt-excludes", "queue-excludes-file", "excludes-file") {
+		filters = append(filters, parseFilter("!"+line))
+	}
+	for _, glob := range slices.Concat(o.values("include-dir"), o.values("queue-include-dir")) {
+		filters = append(filters, filter{globTerm(byPath, glob)})
+	}
+	for _, glob := range slices.Concat(o.values("exclude-dir"), o.values("queue-exclude-dir")) {
+		t := globTerm(byPath, glob)
+		t.isNegated = true
+		filters = append(filters, filter{t})
+	}
+	if o.isSet("filter-affected") {
+		filters = append(filters, filter{{kind: inWorktree}})
+	}
+	if o.isSet("queue-include-units-reading", "units-that-include", "modules-that-include") ||
+		o.isSet("queue-include-external", "include-external-dependencies") && len(filters) > 0 {
+		filters = append(filters, filter{{kind: anyUnit}})
+	}
+	return filters
+}
+
+// termParts are the negation, the operator for dependents, the operand, and the operator for dependencies. Either operator may have a
+// depth or a boundary.
+var termParts = lazyregexp.New(`(?s)^\s*(!?)\s*((?:\d+|\(.*?\))?\s*\.\.\.)?\s*\^?\s*(.*?)\s*(\.\.\.\s*(?:\d+|\(.*\))?)?\s*$`)
+
+func parseFilter(query string) (f filter) {
+	for text := range strings.SplitSeq(query, "|") {
+		parts := termParts.FindStringSubmatch(text)
+		t := parseOperand(parts[3])
+		t.isNegated, t.addsDependents, t.addsDependencies = parts[1] != "", parts[2] != "", parts[4] != ""
+		f = append(f, t)
+	}
+	return f
+}
+
+func parseOperand(text string) term {
+	kind := byName
+	switch key, value, hasKey := strings.Cut(text, "="); {
+	case strings.HasPrefix(text, "["):
+		return term{kind: inWorktree}
+	case strings.HasPrefix(text, "{") && strings.HasSuffix(text, "}"):
+		kind, text = byPath, text[1:len(text)-1]
+	case hasKey && strings.TrimSpace(key) == "name":
+		text = value
+	case text == "." || strings.Contains(text, "/"):
+		kind = byPath
+	}
+	if strings.ContainsAny(text, "!=()^") {
+		return term{kind: anyUnit}
+	}
+	return globTerm(kind, strings.TrimSpace(text))
+}
+
+func globTerm(kind termKind, glob string) term {
+	if glob == "" || strings.ContainsAny(glob, `[]{}\`) {
+		return term{kind: anyUnit}
+	}
+	compile := func(replacements ...string) (*regexp.Regexp, error) {
+		wildcards := strings.NewReplacer(append(replacements, `\*\*`, ".*", `\*`, "[^/]*", `\?`, "[^/]")...)
+		return regexp.Compile("^" + wildcards.Replace(regexp.QuoteMeta(path.Clean(glob))) + "$")
+	}
+	certain, err := compile()
+	possible, otherErr := compile(`/\*\*/`, "/(.*/)?", `/\*\*`, "(/.*)?", `\*\*/`, "(.*/)?")
+	if cmp.Or(err, otherErr) != nil { // as for invalid UTF-8
+		return term{kind: anyUnit}
+	}
+	return term{kind: kind, certain: certain, possible: possible, isAbsolute: filepath.IsAbs(glob)}
+}
+
+func (t term) followsGraph() bool { return t.addsDependencies || t.addsDependents }
+
+// texts returns what Terragrunt may compare with the glob, for the unit in dir. top is its working directory.
+func (t term) texts(top, dir string) []string {
+	switch {
+	case t.kind == byName:
+		return []string{filepath.Base(dir)}
+	case t.isAbsolute:
+		return []string{filepath.ToSlash(dir), filepath.ToSlash(fsutil.RealPath(dir))}
+	}
+	return []string{filepath.ToSlash(fsutil.Relative(top, dir))}
+}
+
+// excludes reports whether a term is certain to remove a unit.
+func (t term) excludes(top, dir string) bool {
+	differs := func(text string) bool { return !t.certain.MatchString(text) }
+	return t.isNegated && t.certain != nil && !t.followsGraph() && !slices.ContainsFunc(t.texts(top, dir), differs)
+}
+
+// mayMatch leaves the graph to its caller. The name of a stack may stand for its units.
+func (t term) mayMatch(top, dir string) bool {
+	switch {
+	case t.isNegated:
+		return !t.excludes(top, dir)
+	case t.kind == anyUnit:
+		return true
+	case t.kind == inWorktree:
+		return false
+	}
+	matches := func(dir string) bool { return slices.ContainsFunc(t.texts(top, dir), t.possible.MatchString) }
+	for above := dir; above != top && fsutil.IsWithin(top, above); {
+		if above = filepath.Dir(above); matches(above) && fsutil.Exists(filepath.Join(above, filekind.StackFile)) {
+			return true
+		}
+	}
+	return matches(dir)
+}
+
+// isExclusion is true for a filter that only removes units from those that the others select.
+func (f filter) isExclusion() bool { return len(f) == 1 && f[0].isNegated }
+
+// mayBeSelected returns those of the units in dirs that a command's filters may select. It asks for the graph only if a filter follows it.
+func (c Command) mayBeSelected(dirs []string, readGraph func() graph) []string {
+	isSelected, hasSelection := map[string]bool{}, false
+	for _, f := range c.filters {
+		if !f.isExclusion() {
+			hasSelection = true
+			for _, dir := range f.maySelect(c.WorkingDir, dirs, readGraph) {
+				isSelected[dir] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+		excludes := func(f filter) bool { return f.isExclusion() && f[0].excludes(c.WorkingDir, dir) }
+		isLeftOut := hasSelection && !isSelected[dir] || slices.ContainsFunc(c.filters, excludes)
+		return isLeftOut && dir != c.WorkingDir // without --all, Terragrunt runs that unit whatever a file of filters says
+	})
+}
+
+func (f filter) maySelect(top string, dirs []string, readGraph func() graph) (selected []string) {
+	if f[0].isNegated { // Terragrunt 1.0 takes the whole filter for an exclusion, and 1.2 for a selection
+		return dirs
+	}
+	if !slices.ContainsFunc(f, term.followsGraph) {
+		return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+			return slices.ContainsFunc(f, func(t term) bool { return !t.mayMatch(top, dir) })
+		})
+	}
+	for _, t := range f { // the graph may lead back to a unit that an earlier term has removed, so the other terms are ignored
+		if t.followsGraph() && (t.kind != inWorktree || t.isNegated) {
+			selected = append(selected, readGraph().around(t, top)...)
+		}
+	}
+	return selected
+}
+
+// graph has the direct dependencies of each unit. unknownUnit stands for one that cannot be evaluated.
+type graph map[string][]string
+
+const unknownUnit = ""
+
+// around returns the units that a term may match, with their dependents or dependencies at any depth.
+func (g graph) around(t term, top string) (dirs []string) {
+	var targets []string
+	dependents := graph{}
+	for dir, dependencies := range g {
+		if t.mayMatch(top, dir) {
+			targets = append(targets, dir)
+		}
+		for _, dependency := range dependencies {
+			dependents[dependency] = append(dependents[dependency], dir)
+		}
+	}
+	if t.addsDependents {
+		dirs = dependents.reachedFrom(append(slices.Clip(targets), unknownUnit))
+	}
+	if t.addsDependencies {
+		reached := g.reachedFrom(targets)
+		if slices.Contains(reached, unknownUnit) {
+			return slices.Collect(maps.Keys(g))
+		}
+		dirs = append(dirs, reached...)
+	}
+	return dirs
+}
+
+func (g graph) reachedFrom(pending []string) []string {
+	isReached := map[string]bool{}
+	for pending = slices.Clone(pending); len(pending) > 0; pending = pending[1:] {
+		if !isReached[pending[0]] {
+			isReached[pending[0]] = true
+			pending = append(pending, g[pending[0]]...)
+		}
+	}
+	return slices.Collect(maps.Keys(isReached))
+}
