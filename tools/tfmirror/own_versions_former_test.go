@@ -1,11 +1,15 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
 // In these tests, main has migrated a frozen sample and upgraded dev, while topic has kept the former format.
@@ -148,4 +152,39 @@ func TestDirectoryThatIsRenamedInTheFormerFormatKeepsItsVersions(t *testing.T) {
 	w.move(versionsOfDir("dev"), versionsOfDir("trial"))
 	w.relock()
 	w.expectBoth(map[string]string{"trial": "1.2.0", "qa": "1.1.0", "prod": "1.0.0"})
+}
+
+// That format does not name the callers of a shared module. The oracle is the same check against the migrated commit.
+func TestBaseInTheFormerFormatHasItsOwnCalls(t *testing.T) {
+	w := newTeam(t)
+	w.publishWidgetAndNet("1.0.0", "1.1.0")
+	w.thaw("f867457c")
+	w.replace("tools/main.tf", localBackend, "")
+	caller := moduletest.Call("tools", "../tools", "") + localBackend
+	for _, dir := range []string{"drops", "keeps", "moves", "vanishes"} {
+		w.write(dir+"/main.tf", caller)
+	}
+	w.write("gains/main.tf", localBackend)
+	w.commit()
+	former := w.git("rev-parse", "HEAD")
+	w.lock(0)
+	w.commit()
+	w.write("gains/main.tf", caller)
+	w.write("drops/main.tf", localBackend)
+	w.move("moves", "moved")
+	w.remove("vanishes")
+	w.lock(0)
+
+	for _, base := range []string{"HEAD", former} {
+		var report struct{ Diff []resolution.Change }
+		w.must(json.Unmarshal([]byte(w.lock(0, "--check", "--base="+base, "--forbid-downgrade", "--json")), &report))
+		var got []string
+		for _, c := range report.Diff {
+			got = append(got, fmt.Sprint(c.Root, " ", c.Action, " ", c.Kind))
+		}
+		w.expectSame("changes since "+base, []string{
+			"drops removed module", "drops kept provider", "gains added module", "gains added provider",
+			"vanishes removed module", "vanishes removed provider",
+		}, got)
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
@@ -15,8 +14,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
-	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // compareWithBase reads the base's own files, and adds the directories that change their version of Terraform. The error says why the two
@@ -47,7 +44,7 @@ func (r *LockReport) compareWithBase(ctx context.Context, o LockOptions, g gathe
 		}
 	}
 	releases := selectedReleases(ctx, g, c.plan)
-	o.Lock.Request, o.texts, o.listsReleases = withGathered(o.Lock.Request, r.base.MirrorJSON, nil), g.texts, true
+	o.listsReleases = true
 	before, err := r.viewOfBase(ctx, o, g, settings)
 	if err != nil {
 		return err
@@ -68,22 +65,12 @@ func (r *LockReport) describeSkipped(reason error) string {
 // viewOfBase reads a copy of the base. Apart from the releases of the tool, it has only the present settings, so it fails unless the
 // base's lock is up to date under those.
 func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, settings moduleFile) (*View, error) {
-	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // its lock has been read
-	top, err := fsutil.ScratchDir("tfmirror-base-")
+	o, remove, err := inCopyOfBase(ctx, o, g, r.base.MirrorJSON)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(top)
-	if err := copyBase(ctx, g, base, top); err != nil {
-		return nil, err
-	}
-	inCopy := func(names ...string) (copies []string) {
-		for _, name := range names {
-			copies = append(copies, filepath.Join(top, base.Path(g.relative(name))))
-		}
-		return copies
-	}
-	former := readModuleFile(inCopy(g.abs("MODULE.bazel"))[0], o.Lock.Request.Tool)
+	defer remove()
+	former := readModuleFile(filepath.Join(filepath.Dir(o.Lock.Lockfile), "MODULE.bazel"), o.Lock.Request.Tool)
 	if !slices.Equal(settings.rest, former.rest) {
 		return nil, errors.New("MODULE.bazel has changed in more than tool versions, exclude_versions and comments")
 	}
@@ -91,14 +78,9 @@ func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, 
 		return nil, fmt.Errorf("its MODULE.bazel does not name all locked releases of %s in the tf.download that has version", r.base.Tool)
 	}
 	if len(former.releases) > 0 && settings.hasReleasesOf(o.Lock.Request) {
-		o.Lock.Request = new(*o.Lock.Request)
 		o.Lock.Request.Tools = former.releases
 		o.Lock.Request.ToolVersion = config.AsToolVersion(former.releases[0].Version) // for a range, the base's fact takes precedence
 	}
-	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
-	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
-	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
-	o.Lock.Source = nil                               // the base may name a catalog that has been retired since
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
 	view, err := ReadView(ctx, o.optional, o)
 	if err == nil && view.Unavailable != nil {

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/toolfile"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -19,6 +22,32 @@ const (
 	maxCopiedFiles = 20_000
 	maxCopiedBytes = 256 << 20
 )
+
+// inCopyOfBase returns options that read a temporary copy of the base, which has the given mirror_json. They have their own manifest.
+func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorjson.File) (_ LockOptions, remove func(), err error) {
+	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // its lock has been read
+	top, err := fsutil.ScratchDir("tfmirror-base-")
+	if err != nil {
+		return o, nil, err
+	}
+	remove = func() { _ = os.RemoveAll(top) } // a failure only leaves files in the temporary directory
+	if err := copyBase(ctx, g, base, top); err != nil {
+		remove()
+		return o, nil, err
+	}
+	inCopy := func(names ...string) (copies []string) {
+		for _, name := range names {
+			copies = append(copies, filepath.Join(top, base.Path(g.relative(name))))
+		}
+		return copies
+	}
+	o.Lock.Request, o.texts = withGathered(o.Lock.Request, mirror, nil), g.texts
+	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
+	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
+	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
+	o.Lock.Source = nil // the base may name a catalog that has been retired since
+	return o, remove, nil
+}
 
 // copyBase copies the base to an empty directory. A configuration can read any file, so the copy is whole unless that exceeds the limits.
 func copyBase(ctx context.Context, g gathered, base *git.Revision, dir string) error {

@@ -50,7 +50,7 @@ func factsAfter(g gathered, c choice, verified fact.Facts) fact.Facts {
 
 // addChanges sets what a choice changes in the working tree, and since the base revision. After the deletion of a file, HEAD
 // takes the place of that revision. Without either, the two are the same.
-func (r *LockReport) addChanges(ctx context.Context, g gathered, c choice) error {
+func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, c choice) error {
 	var head *pin.State
 	if c.plan.HandWritten && g.writes {
 		head, _ = g.history(nil).At(ctx, "HEAD") // nil without a commit, and empty outside Git
@@ -73,6 +73,10 @@ func (r *LockReport) addChanges(ctx context.Context, g gathered, c choice) error
 	base, err := g.pastRecords(c.plan.Consumers, g.input.Now.Book).At(ctx, revision)
 	if err != nil {
 		return err
+	}
+	if err := convertWithOwnCalls(ctx, o, g, base.Files); err != nil {
+		r.Notes = append(r.Notes, fmt.Sprintf("The base has the former format, and its configuration could not be read: %v. "+
+			"The report may omit what a directory gains or loses with a call of a local module.", err))
 	}
 	from := c.plan.Report.Revision(base)
 	r.Diff = compare(g, c, from, r.Facts)

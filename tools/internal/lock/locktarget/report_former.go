@@ -1,15 +1,61 @@
 package locktarget
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
+
+// convertWithOwnCalls corrects the records of a base in the former format, which package history has converted with today's configuration.
+// That format names a local module's requirements, but not its callers. So if prod starts to call a shared module, it would seem to have
+// had that module's providers. Only the base's own configuration tells. A directory that cannot be read in the copy keeps its record.
+func convertWithOwnCalls(ctx context.Context, o LockOptions, g gathered, base pin.Files) error {
+	if len(base.Converted) == 0 || g.Lock.Base == "" || !hasSelectingEdit(ctx, g) {
+		return nil
+	}
+	o, remove, err := inCopyOfBase(ctx, o, g, base.MirrorJSON)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	o.Upgrade = pin.Upgrade{}
+	o.Requirements = slices.DeleteFunc(o.Requirements, func(name string) bool { // the change may have added a root module
+		_, isPattern := buildtree.PatternDir(filepath.ToSlash(name))
+		return !isPattern && !fsutil.Exists(name)
+	})
+	own, err := gatherForLock(ctx, o, false)
+	if err != nil {
+		return err
+	}
+	isUnread := map[string]bool{}
+	for name := range cmp.Or(g.rules.tree, &buildtree.Tree{}).Ignored { // the copy lacks such a file
+		isUnread[path.Dir(name)] = isUnread[path.Dir(name)] || filekind.IsConfiguration(path.Base(name), base.Tool)
+	}
+	for _, c := range slices.Concat(own.scope.consumers, own.rules.units.Broken) {
+		isUnread[c.LockDir()] = isUnread[c.LockDir()] || c.Config != nil && !c.IsValid()
+	}
+	base.Moves.AddRenames(own.input.Now.Book, g.input.Now.Book) // mirror_json does not name a directory that only calls local modules
+	book := base.Moves.Apply(own.input.Now.Book)
+	for _, c := range own.scope.consumers {
+		if dir := pin.LockDirOf(base.Moves.Present(c.LockDir())); c.IsRecorded() && !isUnread[c.LockDir()] && !isUnread[dir] {
+			if base.Book[dir] = book[dir]; book[dir] == nil {
+				delete(base.Book, dir)
+			}
+		}
+	}
+	return nil
+}
 
 // lostUpgradeWarnings names the upgrades of a branch in the former format that a run does not carry over. That happens if the user has kept
 // such a branch's mirror_json in a rebase, where the versions files decide, and if the upgraded directory is gone.

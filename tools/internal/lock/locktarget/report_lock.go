@@ -59,7 +59,7 @@ func (r *LockReport) IsOfSharedModule(c resolution.Change) bool {
 // compareForLock compares the result of a run with the stored files, and adds the problems, the warnings and the advice.
 func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pin.Catalog, result lockResult) (*LockReport, error) {
 	c := result.final
-	r, err := newLockReport(ctx, g, c, result.verified, result.lists)
+	r, err := o.newLockReport(ctx, g, c, result.verified, result.lists)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Lock.Source.Warnings(),
 		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked),
 		missingTerragruntScript(g))
-	r.Notes = slices.Concat(notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
+	r.Notes = slices.Concat(r.Notes, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
 	return r, nil
 }
 
@@ -96,13 +96,13 @@ func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, cata
 }
 
 // newLockReport compares the final choice with the stored files.
-func newLockReport(
+func (o LockOptions) newLockReport(
 	ctx context.Context, g gathered, c choice, verified *verifier.Report, lists []buildtree.Change,
 ) (r *LockReport, err error) {
 	r = &LockReport{Report: *verified, Kept: c.prunable(), Waiting: g.Lock.Source.Waiting(), HasTargets: g.rules.workspace != nil}
 	r.shared = c.plan.SharedModules()
 	r.Deleted = deletedFiles(ctx, g, c)
-	if err := r.addChanges(ctx, g, c); err != nil {
+	if err := r.addChanges(ctx, o, g, c); err != nil {
 		return nil, err
 	}
 	r.EditedDefault = editedDefault(ctx, g, r)
