@@ -18,10 +18,7 @@ import (
 // forgePin pins prod to a commit as a pull request could, with the genuine lock file entries of that commit.
 func (w *branchTeam) forgePin(commit string) {
 	record, pinned := w.recordOf(commit), module.AtCommit(w.source, commit)
-	w.editFacts(func(facts fact.Facts) {
-		facts.Set(fact.ModulePackageKey(pinned), record)
-		facts[fact.ModuleCallsKey(pinned, "")] = facts[fact.ModuleCallsKey(w.source, "")]
-	})
+	w.editFacts(func(facts fact.Facts) { w.setPackage(facts, pinned, record) })
 	w.replace("providers.json", "\n]", `,{"package": "`+pinned+`"}]`)
 	w.replace("prod/"+tfversions.FileName, w.locked().Commit, commit)
 }
@@ -70,7 +67,7 @@ func TestCheckOfAPinWithTheFilesOfAnotherCommit(t *testing.T) {
 	fork := w.recordOf(w.advance("fork"))
 	w.repository.Reset(genuine)
 	w.forgePin(genuine)
-	w.editFacts(func(facts fact.Facts) { facts.Set(fact.ModulePackageKey(module.AtCommit(w.source, genuine)), fork) })
+	w.editFacts(func(facts fact.Facts) { w.setPackage(facts, module.AtCommit(w.source, genuine), fork) })
 	w.gate(codeDifference)
 }
 

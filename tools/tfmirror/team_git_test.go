@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
@@ -96,8 +97,17 @@ func (w *gitTeam) editRecord(p fact.ModulePackage) {
 	id, _ := lockfile.ParseID(teamExtension)
 	_, err := lockfile.EditBazel(w.path(bazelLock), id, func(facts fact.Facts) (fact.Facts, error) {
 		facts = maps.Clone(facts)
-		facts.Set(fact.ModulePackageKey(w.source), p)
+		w.setPackage(facts, w.source, p)
 		return facts, nil
 	})
 	w.must(err)
+}
+
+// setPackage records a package under a name, and claims that it has the calls which the source has.
+func (w *gitTeam) setPackage(facts fact.Facts, name string, p fact.ModulePackage) {
+	calls, ok, _ := facts.ModuleCalls(w.source, "", provider.Terraform)
+	if facts.Set(fact.ModulePackageKey(name), p); ok && calls.PackageContent != "" {
+		calls.PackageContent = p.Content
+		facts.Set(fact.ModuleCallsKey(name, ""), calls)
+	}
 }

@@ -23,7 +23,7 @@ type verdict int
 const (
 	accepted        verdict = iota + 1
 	droppedUpgrade          // a merge has put the base's module in the place of the branch's
-	outdated                // the mode Write would add the fact, or select another version
+	outdated                // the mode Write would add or renew the fact, or select another version
 	lost                    // the fact is committed, and should be restored instead of locked anew
 	unverifiable            // nothing confirms the fact, because its source has failed
 	unprovenSigner          // no locked version has this signer
@@ -127,6 +127,8 @@ func (c comparison) judgeChanged(key string, about fact.Key) verdict {
 	switch {
 	case c.found.isInDoubt(key):
 		return inDoubt
+	case c.known.workingTree.HasStaleCalls(key) && (!c.isAsInBase(key) || c.hasChangedPackage(key)):
+		return outdated // no run uses that fact, so the mode Write reads the module again
 	case c.isAsInBase(key) && c.hasChangedPackage(key):
 		return leftOver
 	case c.isAsInBase(key) && !isChosen:
@@ -185,8 +187,8 @@ func isRecovered(job Job, key string, recorded json.RawMessage) bool {
 }
 
 // isFromEarlierRelease reports whether a module's calls fact equals the wanted one, apart from members that earlier releases of
-// rules_tf_mirror did not record. CallVariables, LockFile, ProvidersWithout and WithTests decide versions, so they must not go missing
-// once they are committed.
+// rules_tf_mirror did not record. CallVariables, LockFile, PackageContent, ProvidersWithout and WithTests decide versions, so they must not
+// go missing once they are committed.
 func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
 	var calls, stored, before fact.ModuleCalls
 	if json.Unmarshal(wanted, &calls) != nil || json.Unmarshal(recorded, &stored) != nil {
@@ -199,6 +201,9 @@ func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
 	}
 	if stored.LockFile == nil && before.LockFile == nil {
 		calls.LockFile = nil
+	}
+	if stored.PackageContent == "" && before.PackageContent == "" {
+		calls.PackageContent = ""
 	}
 	if stored.ProvidersWithout == nil && before.ProvidersWithout == nil {
 		if calls.ProvidersWithout = nil; calls.WithTests != nil {
