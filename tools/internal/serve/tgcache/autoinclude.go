@@ -13,19 +13,24 @@ import (
 // MergesAutoinclude reports whether Terragrunt reads terragrunt.autoinclude.hcl. If not, it would download the unit's own revision over
 // the filled one, and run the files of both. Some builds name no version, so it renders a sample. A real unit could run commands.
 func (c Command) MergesAutoinclude(ctx context.Context, terragrunt string, environ process.Env) bool {
+	isMerged, _ := c.renderAutoinclude(ctx, terragrunt, environ) // a release without that command merges nothing
+	return isMerged
+}
+
+func (c Command) renderAutoinclude(ctx context.Context, terragrunt string, environ process.Env) (isMerged bool, err error) {
 	dir, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer os.RemoveAll(dir)
 	for name, text := range map[string]string{"terragrunt.hcl": "", "terragrunt.autoinclude.hcl": "inputs = { is_merged = true }"} {
-		if os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600) != nil {
-			return false
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			return false, err
 		}
 	}
 	cmd := exec.CommandContext(ctx, terragrunt, append([]string{"render", "--working-dir", dir}, c.experiments...)...)
 	cmd.Env = append(environ.Without("TG_", "TERRAGRUNT_"),
 		environ.Only("TG_EXPERIMENT", "TERRAGRUNT_EXPERIMENT", "TG_TF_PATH=", "TG_VERSION=")...) // the last is for version managers
-	output, _ := cmd.Output() // a release without that command merges nothing
-	return strings.Contains(string(output), "is_merged")
+	output, err := cmd.Output()
+	return strings.Contains(string(output), "is_merged"), err
 }

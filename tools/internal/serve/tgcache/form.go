@@ -5,7 +5,6 @@ import (
 	"context"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -15,7 +14,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -128,23 +126,9 @@ func restoreLineEndings(dir string, commit []byte) error {
 	return err
 }
 
-var printedVersion = lazyregexp.New(`(?i)terragrunt version v?(\d+\.\d+\.\d+)`)
-
 // UsesStore returns the value for Cache.UsesStore. It starts Terragrunt only when it is first called.
 func (c Command) UsesStore(ctx context.Context, terragrunt string, environ process.Env) func(isFromGit bool) bool {
-	release := sync.OnceValue(func() *version.Version {
-		cmd := exec.CommandContext(ctx, terragrunt, "--version")
-		cmd.Env = append(environ.Without("TG_", "TERRAGRUNT_"), environ.Only("TG_VERSION=", "TERRAGRUNT_VERSION=")...) // of version managers
-		output, _ := cmd.Output()
-		if found := printedVersion.FindStringSubmatch(string(output)); found != nil {
-			return version.Must(version.NewVersion(found[1]))
-		}
-		// A build without a version. One release has made both autoinclude and the store the default.
-		if (Command{}).MergesAutoinclude(ctx, terragrunt, environ.Without("TG_EXPERIMENT", "TERRAGRUNT_EXPERIMENT")) {
-			return version.Must(version.NewVersion("1.1.0"))
-		}
-		return version.Must(version.NewVersion("1.0.0"))
-	})
+	release := sync.OnceValue(func() *version.Version { return version.Must(version.NewVersion(releaseOf(ctx, terragrunt, environ))) })
 	isAtLeast := func(text string) bool { return release().GreaterThanOrEqual(version.Must(version.NewVersion(text))) }
 	return func(isFromGit bool) bool {
 		switch {
