@@ -78,7 +78,8 @@ func (c *workingCopy) index() stage.Mirror {
 	for _, m := range entries.Modules {
 		c.must(json.Unmarshal(c.facts()[fact.ModulePackageKey(strings.TrimSuffix(m.Source+"/"+m.Version, "/"))], &m.Package))
 		m.Archive = "" // of a Git source; a flag names it
-		if i := slices.IndexFunc(index.Modules, func(other stage.RemoteModule) bool { return other.Package == m.Package }); i >= 0 {
+		isSame := func(other stage.RemoteModule) bool { return other.Source == m.Source && other.Package == m.Package }
+		if i := slices.IndexFunc(index.Modules, isSame); i >= 0 {
 			index.Modules[i].Constraints = append(index.Modules[i].Constraints, m.Constraints...)
 		} else {
 			index.Modules = append(index.Modules, m)

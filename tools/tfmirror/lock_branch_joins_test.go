@@ -9,7 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
-// These tests edit the calls of a directory. It gets the tip of a branch only if a call leaves another ref for that branch.
+// These tests edit the calls of a directory. It gets the tip of a branch only if a call starts to follow that branch.
 
 // A versions file may keep the former names of calls, so those alone are no sign of an edited ref.
 func TestSwappedBlocksJoinNoBranch(t *testing.T) {
@@ -81,7 +81,7 @@ func TestLeavingARefForALockedBranchSelectsItsTip(t *testing.T) {
 
 			c.follow(w, "main")
 			w.gate(codeDifference)
-			w.expectMentions(w.lock(0), map[string]int{mayBeBehind: 0, "locked_commit": 0})
+			w.expectMentions(w.lock(0), map[string]int{"locked_commit": 0})
 			w.advance("later")
 			w.lock(0)
 			w.expectCommits(c.want)
@@ -143,20 +143,18 @@ func TestEditsThatKeepTheCommitOfABranch(t *testing.T) {
 			w.commit()
 			w.advance("later")
 			edit(w)
-			w.expectMentions(w.lock(0)+w.gate(0), map[string]int{mayBeBehind: 0})
+			w.lock(0)
+			w.gate(0)
 			w.expectCommits("dev:tried prod:old")
 		})
 	}
 }
 
-func TestNewCallerOfABranchGetsTheSharedCommit(t *testing.T) {
+func TestNewCallerOfABranchGetsTheTip(t *testing.T) {
 	w := newBranchTeam(t)
 	w.advance("tip")
 	w.callRef("dev", "main")
-	w.expectMentions(w.lock(0, "--dry-run", "--json"), map[string]int{`"locked_ref"`: 1})
-	said := w.lock(0)
-	w.expectMentions(said, map[string]int{mayBeBehind: 1, "--root=//dev": 1})
-	w.expectCommits("dev:old prod:old")
-	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.lock(0)
 	w.expectCommits("dev:tip prod:old")
+	w.gate(0)
 }

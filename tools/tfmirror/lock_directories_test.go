@@ -219,7 +219,7 @@ func TestUpgradeLeavesTemplateInSubmodule(t *testing.T) {
 
 	w.lock(2, "--upgrade="+sourceNamed("widget")+":1.1.0")
 	w.expectMentions(w.relock("--upgrade"), map[string]int{"theirs/example/.terraform.lock.hcl": 1})
-	w.expectMirror("gadget/1.1.0", "widget/1.0.0", "widget/2.0.0")
+	w.expectMirror("gadget/1.0.0", "gadget/1.1.0", "widget/1.0.0", "widget/2.0.0")
 	w.expectSame("changes in the submodule", "", theirs.git("status", "--short"))
 	w.gate(0)
 }

@@ -25,8 +25,6 @@ import (
 
 // These helpers give directories different commits of one branch. Each commit has the name that its main.tf has as a comment.
 
-const mayBeBehind = "may be behind its ref"
-
 type branchTeam struct {
 	*gitTeam
 	names map[string]string // by commit

@@ -239,6 +239,6 @@ func TestNewUnitOfAStackIsOfferedNoCommitOfItsOwn(t *testing.T) {
 	w := newBranchCatalogTeam(t)
 	w.release("4.0.0", nil)
 	w.write(prodStack, remoteBlock("unit", "new", "units/net?ref=main")+branchBlocks)
-	w.expectMentions(w.lock(0, "--json"), map[string]int{`"locked_ref"`: 0})
+	w.expectMentions(w.lock(0, "--json"), map[string]int{`"reason"`: 0})
 	w.expectStack(prodStack, "3.0.0", "new")
 }

@@ -30,10 +30,10 @@ func TestListedStackKeepsTheTipThatItHasRun(t *testing.T) {
 	const newStack = "live/qa/terragrunt.stack.hcl"
 	w.write(newStack, branchBlocks)
 	w.lock(codeDifference, "--check")
-	w.expectMentions(w.relock(), map[string]int{"warning: " + prodStack: 1, "share a commit": 0})
+	w.expectMentions(w.relock(), map[string]int{"share a commit": 0})
 	w.expectStack(prodStack, "4.0.0")
 	w.expectStack(devStack, "3.0.0")
-	w.expectStack(newStack, "3.0.0")
+	w.expectStack(newStack, "4.0.0")
 	w.expectMentions(w.read("live/prod/locked.tfversions"), map[string]int{"source_locked": 0})
 	w.gate(0)
 
@@ -80,7 +80,7 @@ func TestStackKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 	w.relock()
 	w.expectStack(prodStack, "4.0.0")
 	w.expectStack(devStack, "3.0.0")
-	w.expectStack(qaStack, "3.0.0") // its blocks are new
+	w.expectStack(qaStack, "4.0.0")
 	w.gate(0)
 }
 
@@ -123,8 +123,8 @@ func TestUnitKeepsTheTipOnceItsRefIsWritten(t *testing.T) {
 		w.write("live/"+dir+"/terragrunt.hcl", onMain)
 	}
 	w.relock()
-	w.expectOnCatalog(tip, "live/prod", "live/locked")
-	w.expectOnCatalog(old, "live/dev", "live/copy")
+	w.expectOnCatalog(tip, "live/prod", "live/locked", "live/copy")
+	w.expectOnCatalog(old, "live/dev")
 	w.gate(0)
 	locked := w.stored()
 	w.push(">= 1.0", nil)
@@ -156,8 +156,8 @@ func TestNewUnitIsMarkedIfItRunsUnlocked(t *testing.T) {
 	w.write("prod/ref.hcl", `locals { ref = "main" }`)
 	w.write("prod/copy/terragrunt.hcl", fromRoot)
 	w.relock()
-	w.expectOnCatalog(tip, "live/own", "live/typo", "prod/net")
-	w.expectOnCatalog(old, "live/dev", "live/default", "live/copy", "prod/copy")
+	w.expectOnCatalog(tip, "live/own", "live/typo", "prod/net", "prod/copy")
+	w.expectOnCatalog(old, "live/dev", "live/default", "live/copy")
 	w.gate(0)
 }
 
@@ -184,30 +184,7 @@ func TestNewStackIsMarkedIfItRunsUnlocked(t *testing.T) {
 	w.gate(0)
 }
 
-func TestShallowCloneGivesTheTipOnlyToAUnitThatHasRunIt(t *testing.T) {
-	w := newCatalogTeam(t)
-	onMain := deploys(catalogRepository + "//modules/net?ref=main")
-	old := w.push("< 2.0", nil)
-	w.write("live/dev/terragrunt.hcl", onMain)
-	for _, dir := range []string{"edited", "kept"} {
-		w.write("live/"+dir+"/terragrunt.hcl", strings.Replace(onMain, "main", `${get_env("REF")}`, 1))
-	}
-	w.write("live/kept/.gitignore", ".terraform.lock.hcl\n")
-	w.write("live/kept/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
-	w.lockAndCommit()
-	tip := w.push("!= 1.5", nil)
-	w.write("live/copy/terragrunt.hcl", onMain)
-	w.write("live/kept/terragrunt.hcl", onMain)
-	w.commit()
-	w.write(".git/shallow", strings.TrimSpace(w.git("rev-parse", "HEAD"))+"\n")
-	w.write("live/edited/terragrunt.hcl", onMain)
-	w.relock()
-	w.expectOnCatalog(tip, "live/edited", "live/kept")
-	w.expectOnCatalog(old, "live/dev", "live/copy")
-	w.gate(0)
-}
-
-func TestUnitThatHadNoRemoteSourceGetsTheSharedCommit(t *testing.T) {
+func TestUnitThatHadNoRemoteSourceGetsTheTip(t *testing.T) {
 	w := newCatalogTeam(t)
 	onMain := deploys(catalogRepository + "//modules/net?ref=main")
 	old := w.push("< 2.0", nil)
@@ -232,48 +209,7 @@ func TestUnitThatHadNoRemoteSourceGetsTheSharedCommit(t *testing.T) {
 	w.write("live/local/terragrunt.hcl", onMain)
 	w.write("prod/root.hcl", onMain)
 	w.relock()
-	w.expectOnCatalog(tip, "prod/net")
-	w.expectOnCatalog(old, "live/dev", "live/local", "live/plain", "live/empty", "live/including")
+	w.expectOnCatalog(tip, "prod/net", "live/local", "live/plain", "live/empty", "live/including")
+	w.expectOnCatalog(old, "live/dev")
 	w.gate(0)
-}
-
-// newLateStackTeam has added prod after the last lock, so nothing tells that it has run.
-func newLateStackTeam(t *testing.T) *catalogTeam {
-	w := newCatalogTeam(t)
-	w.release("3.0.0", nil)
-	w.write(devStack, branchBlocks)
-	w.lockAndCommit()
-	w.write(prodStack, branchBlocks)
-	w.commit()
-	w.release("4.0.0", nil)
-	return w
-}
-
-func TestStackThatLooksNewIsOfferedTheTip(t *testing.T) {
-	testtools.Long(t)
-	w := newLateStackTeam(t)
-	out := w.relock()
-	w.expectMentions(out, map[string]int{"has run with unlocked templates": 1})
-	w.expectStack(prodStack, "3.0.0")
-	w.relock(w.offeredFlags(out)...)
-	w.expectStack(prodStack, "4.0.0")
-	w.expectStack(devStack, "3.0.0")
-	w.gate(0)
-}
-
-func TestUpgradeOfSomethingElseStillOffersAStackTheTip(t *testing.T) {
-	testtools.Long(t)
-	w := newLateStackTeam(t)
-	for _, c := range []struct {
-		flags  []string
-		offers int
-	}{
-		{[]string{"--upgrade=registry.acme.dev/acme/widget"}, 1},
-		{[]string{"--upgrade", inDev}, 1},
-		{[]string{upgradeCatalog, inDev}, 1},
-		{[]string{upgradeCatalog}, 0},
-		{[]string{"--upgrade"}, 0},
-	} {
-		w.expectMentions(w.lock(0, append(c.flags, "--dry-run")...), map[string]int{"has run with unlocked templates": c.offers})
-	}
 }

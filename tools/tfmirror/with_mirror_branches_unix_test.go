@@ -8,6 +8,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
@@ -38,13 +39,13 @@ func (u branchUser) run(dir string, args ...string) observation {
 	return u.copy.observe(dir, u.copy.withMirror(args...)...)
 }
 
-// expect runs a command, which is "silent" about branches, "warned", "not planned", or "refused" by --locked.
+// expect runs a command, which is "silent" about branches, "warned", "downloaded" by the tool, "not planned", or "refused" by --locked.
 func (u branchUser) expect(want, dir, command string) {
 	u.Helper()
 	o := u.run(dir, strings.Fields(command)...)
 	got := "silent"
 	switch {
-	case !o.passed && strings.Contains(o.output, records.ErrUnrecorded.Error()):
+	case !o.passed && strings.Contains(o.output, "with_mirror --locked refuses"):
 		got = "refused"
 	case !o.passed && strings.Contains(o.output, records.ErrSwitchedRef.Error()):
 		got = "not planned"
@@ -52,6 +53,8 @@ func (u branchUser) expect(want, dir, command string) {
 		got = "failed"
 	case strings.Contains(o.output, "has no commit of"):
 		got = "warned"
+	case strings.Contains(o.output, "not locked"):
+		got = "downloaded"
 	}
 	if got != want {
 		u.Errorf("%s in %s is %s, want %s:\n%s", command, dir, got, want, o.output)
@@ -73,23 +76,23 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 
 	u.callRef("dev", "main")
 	u.expect("silent", "dev", "--locked terraform apply saved") // before init replaces the files that it was made with
-	u.expect("warned", "dev", "terraform init")
-	u.expect("not planned", "dev", "terraform plan")
-	u.expect("not planned", "dev", "--locked terraform plan")
+	u.expect("downloaded", "dev", "terraform init")
+	u.expect("downloaded", "dev", "terraform plan -detailed-exitcode")
+	u.expect("refused", "dev", "--locked terraform plan")
 	u.expect("refused", "dev", "--locked terraform init")
 	u.expect("silent", "dev", "--locked terraform state list")
 	u.expect("silent", "prod", "--locked terraform init")
 	u.expect("silent", "qa", "--locked terraform init")
-	u.expect("warned", "excluded", "--locked terraform init")
+	u.expect("refused", "excluded", "--locked terraform init")
 	bundle := t.TempDir() + "/bundle"
 	u.copy.passes(".", u.copy.exportCommand(bundle)...)
-	u.copy.stops(records.ErrSwitchedRef, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
+	u.copy.stops(served.ErrUnverified, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
 		bundle+"/with_mirror", "--locked", "terraform", "plan")
 
 	u.lock(0)
 	u.gate(0)
 	u.expect("silent", "dev", "--locked terraform plan")
-	u.expectCommits("dev:merged library:old prod:old qa:old")
+	u.expectCommits("dev:merged library:merged prod:old qa:merged")
 }
 
 func TestReturnToABranchThatAnotherCallFollowsIsNotPlanned(t *testing.T) {
@@ -109,7 +112,7 @@ func TestReturnToABranchThatAnotherCallFollowsIsNotPlanned(t *testing.T) {
 }
 
 // prod has the shared commit of main, which is older than dev's tag. qa has a newer commit.
-func TestSwitchFromATagToALockedBranchIsNotPlanned(t *testing.T) {
+func TestSwitchFromATagToALockedBranchPlansTheTip(t *testing.T) {
 	u := newBranchUser(t, "terraform")
 	u.repository.Tag("v2.0.0", u.advance("released", `resource "terraform_data" "db" {}`))
 	u.callRef("dev", "v2.0.0")
@@ -123,26 +126,19 @@ func TestSwitchFromATagToALockedBranchIsNotPlanned(t *testing.T) {
 
 	u.callRef("dev", "main")
 	u.callRef("new", "main")
-	u.expect("warned", "dev", "terraform init")
-	for _, command := range []string{"plan", "apply -auto-approve", "destroy -auto-approve"} {
-		u.expect("not planned", "dev", "terraform "+command)
-	}
-	for _, command := range []string{"validate", "fmt", "show", "output"} {
-		u.expect("silent", "dev", "terraform "+command)
-	}
-	u.expectMentions(u.run("dev", "terraform", "state", "list").output, map[string]int{"terraform_data.db": 1})
-	for dir, want := range map[string]string{"new": "warned", "prod": "silent", "qa": "silent"} {
+	for dir, want := range map[string]string{"dev": "downloaded", "new": "downloaded", "prod": "silent", "qa": "silent"} {
 		u.expect(want, dir, "terraform init")
 		u.expect(want, dir, "terraform plan")
 	}
+	u.expect("downloaded", "dev", "terraform plan -detailed-exitcode")
 
 	u.lock(0)
 	u.expect("silent", "dev", "terraform plan -detailed-exitcode")
-	u.expectCommits("dev:later new:old prod:old qa:later")
+	u.expectCommits("dev:later new:later prod:old qa:later")
 }
 
 // prod has the shared commit of main, which is older than the tag. qa has a newer commit.
-func TestSwitchInALocalModuleIsNotPlanned(t *testing.T) {
+func TestSwitchInALocalModulePlansTheTip(t *testing.T) {
 	u := newBranchUser(t, "terraform")
 	const db = `resource "terraform_data" "db" {}`
 	u.repository.Tag("v2.0.0", u.advance("released", db))
@@ -166,14 +162,9 @@ func TestSwitchInALocalModuleIsNotPlanned(t *testing.T) {
 	u.write("wrapped/main.tf", moduletest.Call("shared", "../steady", "")+localBackend)
 	u.write("new/main.tf", moduletest.Call("other", "../steady", "")+localBackend)
 	switched := []string{"dev", "inner", "wrapped"}
-	for _, dir := range switched {
-		u.expect("warned", dir, "terraform init")
-		u.expect("not planned", dir, "terraform plan")
-	}
-	u.expect("silent", "inner", "terraform validate")
-	for dir, want := range map[string]string{"new": "warned", "prod": "silent", "qa": "silent"} {
-		u.expect(want, dir, "terraform init")
-		u.expect(want, dir, "terraform plan")
+	for _, dir := range append(switched, "new") {
+		u.expect("downloaded", dir, "terraform init")
+		u.expect("downloaded", dir, "terraform plan")
 	}
 
 	u.remove("new")
@@ -205,13 +196,13 @@ func TestUnitReturnsToABranchWithoutLocking(t *testing.T) {
 	follow("main")
 	u.expect("silent", "stack", "terragrunt stack generate")
 	units := []string{"dev", "plain", "local", generated}
-	u.expect("not planned", "dev", "terragrunt plan")
-	u.expect("not planned", "local", "terragrunt plan")
+	u.expect("downloaded", "dev", "terragrunt plan")
+	u.expect("downloaded", "local", "terragrunt plan")
 	for _, dir := range units {
 		u.expect("refused", dir, "--locked terragrunt plan")
 	}
 	u.expect("silent", "qa", "--locked terragrunt plan")
-	u.expect("silent", "dev", "--locked terragrunt output")
+	u.expect("downloaded", "dev", "--locked terragrunt output")
 
 	u.lock(0)
 	u.gate(0)

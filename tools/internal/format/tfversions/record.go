@@ -65,8 +65,10 @@ type Block struct {
 	Source string // with its host and without a subdirectory. That of a Git repository has its ref, but never a locked_commit
 	// Version is the commit if the source is a Git ref that may move. Any other module outside registries has none.
 	Version string
-	Calls   []string // the sites of its calls, as in config.RemoteCall; see Normal
-	State   State
+	// Calls are the sites of its calls, as in config.RemoteCall; see Normal. A removed Git ref has the directory's local calls instead,
+	// because one of those may have taken its place.
+	Calls []string
+	State State
 
 	// Rival is never stored. If both sides of a conflict have changed the version, it is the other side's.
 	Rival string
@@ -192,9 +194,9 @@ func (all Blocks) Versions() (versions []string) {
 }
 
 // Normal returns the blocks as they are stored: sorted, once for each version, and with calls only where they tell versions apart.
-// The refs of one Git repository count as its versions, but only one that may move names its calls.
+// The refs of one Git repository count as its versions, but they name their calls only if one of them may move.
 func (all Blocks) Normal() (normal Blocks) {
-	count := map[string]int{}
+	count, hasVersion := map[string]int{}, map[string]bool{}
 	for _, b := range slices.SortedStableFunc(slices.Values(all), compareBlocks) {
 		if last := len(normal) - 1; last >= 0 && compareBlocks(normal[last], b) == 0 {
 			normal[last].Calls = append(normal[last].Calls, b.Calls...)
@@ -207,9 +209,10 @@ func (all Blocks) Normal() (normal Blocks) {
 	counts := func(b Block) bool { return b.IsCurrent() || fact.IsRegistryModule(b.Source) }
 	for _, b := range normal.Where(counts) {
 		count[b.Repository()]++
+		hasVersion[b.Repository()] = hasVersion[b.Repository()] || b.Version != ""
 	}
 	for i, b := range normal {
-		if normal[i].Calls = nil; count[b.Repository()] > 1 && counts(b) && b.Version != "" {
+		if normal[i].Calls = nil; count[b.Repository()] > 1 && hasVersion[b.Repository()] || !counts(b) {
 			normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls)))
 		}
 	}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
@@ -26,7 +24,6 @@ type Surprise struct {
 	Source, Version string
 	Other           string // the version to offer; empty for the newest allowed
 	Locked          string // for OthersAreLocked: the versions that fit, with their directories
-	HasTemplates    bool   // for RefIsLocked: a stack generates the directories from remote templates
 }
 
 // Reason says why a version may surprise.
@@ -38,7 +35,6 @@ const (
 	OtherIsInstalled                         // the directory has run with another version of a module so far
 	OtherCommitIsInstalled                   // likewise for a Git branch
 	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
-	RefIsLocked                              // a new caller of a branch gets the shared commit, where plain Terraform gets the latest
 	WasLockedBefore                          // a requirement has returned with its version, which may be old
 	OtherCommitIsInHead                      // a directory has tried another ref for a while, and has returned to its branch's tip
 )
@@ -78,8 +74,6 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 			if s.Reason == 0 && c.Action == resolution.Added {
 				if commit := installed.commitOf(ctx, c.Source); commit != "" && commit != c.New {
 					s.Reason, s.Other = OtherCommitIsInstalled, commit
-				} else if mayLag(g, plan, consumer, c, pending) {
-					s.Reason, s.HasTemplates = RefIsLocked, len(consumer.TemplateCalls()) > 0
 				}
 			}
 			for _, offered := range consumersToOffer(plan, consumer, s) {
@@ -112,20 +106,6 @@ func consumersToOffer(plan *pin.Plan, c *pin.Consumer, s Surprise) []*pin.Consum
 		return stack
 	}
 	return nil // a new unit is no reason to move those that are deployed
-}
-
-// mayLag reports whether an added call gets the commit that a branch has had for other directories. It is false for a renamed directory.
-func mayLag(g gathered, plan *pin.Plan, consumer *pin.Consumer, added resolution.Change, pending []resolution.Change) bool {
-	source, _ := module.ParseSource(added.Source, plan.Now.Tool) // it has been locked
-	isLocked := g.facts[fact.ModulePackageKey(module.AtCommit(added.Source, added.New))] != nil ||
-		g.facts.Decision(fact.ModulePackageKey(added.Source)) == added.New
-	isRemoval := func(c resolution.Change) bool { return c.Action == resolution.Removed && c.Source == added.Source }
-	isUpgraded := plan.Upgrade.IsRequested()
-	if len(consumer.TemplateCalls()) > 0 { // the stack may have run the tip, so an upgrade of something else must not hide the risk
-		isUpgraded = plan.Upgrade.Selects(consumer) && (plan.Upgrade.All || plan.Verifying.IsNamed(added.Source))
-	}
-	isCurrent := isUpgraded || plan.Verifying.IsTip(added.Source, added.New)
-	return source.LooksLikeBranch() && isLocked && !slices.ContainsFunc(pending, isRemoval) && !isCurrent
 }
 
 // surpriseOf returns one without a Reason if the version needs no explanation.

@@ -16,8 +16,7 @@ type alternativeJSON struct {
 
 var reasonNames = map[Reason]string{
 	FromUntrackedFile: "untracked_lock_file", OtherIsInstalled: "installed_version", OtherCommitIsInstalled: "installed_commit",
-	OthersAreLocked: "several_locked", RefIsLocked: "locked_ref", WasLockedBefore: "earlier_version",
-	OtherCommitIsInHead: "commit_in_head",
+	OthersAreLocked: "several_locked", WasLockedBefore: "earlier_version", OtherCommitIsInHead: "commit_in_head",
 }
 
 func alternativesJSON(all []Alternative) (shown []alternativeJSON) {

@@ -73,10 +73,10 @@ func TestCommitsOfABranch(t *testing.T) {
 			r.root("other", "")
 			r.refuses(upgradeMain+" --root=//other", errCheckUpgrade)
 		},
-		"a new directory gets the oldest commit": func(r *repository) {
+		"a new directory gets the tip": func(r *repository) {
 			r.root("new", mainBranch)
 			r.lock("")
-			r.hasCommits("new old; dev tried")
+			r.hasCommits("new untried; dev tried; prod old")
 		},
 		"deleting the last callers of the oldest commit does not move dev": func(r *repository) {
 			r.remove("qa")
@@ -186,13 +186,28 @@ func TestEditsOfARef(t *testing.T) {
 			r.lock("")
 			r.hasCommits("prod old; dev old")
 		},
-		"a new call of main beside a call of a tag gets the oldest commit": func(r *repository) {
+		"a new call of main beside a call of a tag moves nothing": func(r *repository) {
 			r.library("library", mainBranch)
 			r.root("prod", "../library; legacy="+release)
 			r.lockAndCommit("")
 			r.root("prod", "../library; legacy="+release+"; new="+mainBranch)
 			r.lock("")
 			r.has("prod", release+" merged; "+mainBranch+" old")
+		},
+		"one of two calls leaves a tag for the branch of a third, and all get the tip": func(r *repository) {
+			r.root("dev", "a="+release+"; b="+mainBranch+"; c="+release)
+			r.lockAndCommit("")
+			r.root("dev", "a="+mainBranch+"; b="+mainBranch+"; c="+release)
+			r.lock("")
+			r.has("dev", release+" merged; "+mainBranch+" merged")
+			r.hasCommits("prod old")
+		},
+		"a call leaves a tag for the branch of a deleted call, and gets the tip": func(r *repository) {
+			r.root("dev", "a="+release+"; b="+mainBranch)
+			r.lockAndCommit("")
+			r.root("dev", "a="+mainBranch)
+			r.lock("")
+			r.hasCommits("dev merged; prod old")
 		},
 		"swapping the names of two blocks moves nothing": func(r *repository) {
 			r.root("prod", "a="+mainBranch+"; b="+release)

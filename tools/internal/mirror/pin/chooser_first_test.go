@@ -18,47 +18,47 @@ func TestFirstVersions(t *testing.T) {
 		r.lock("")
 	}
 	stories{
-		"2: its removed block": func(r *repository) {
+		"1: its removed block": func(r *repository) {
 			takeOutNet(r)
 			r.root("dev", widgetAndNet)
 			gets(r, "dev", both("1.2.0"))
 		},
-		"2: its removed block, although another directory loses the module": func(r *repository) {
+		"1: its removed block, although another directory loses the module": func(r *repository) {
 			r.copy("ahead", "qa")
 			takeOutNet(r)
 			r.root("qa", widget)
 			r.root("dev", widgetAndNet)
 			gets(r, "dev", both("1.2.0"))
 		},
-		"2: not a removed block that its constraint excludes": func(r *repository) {
+		"1: not a removed block that its constraint excludes": func(r *repository) {
 			takeOutNet(r)
 			r.root("dev", widget+"; acme/net/aws < 1.2")
 			gets(r, "dev", "acme/widget 1.2.0; acme/net/aws 1.1.0")
 		},
-		"2: not a removed block from before its last upgrade": func(r *repository) {
+		"1: not a removed block from before its last upgrade": func(r *repository) {
 			takeOutNet(r)
 			r.lock("--upgrade=acme/widget --root=//dev")
 			r.root("dev", widgetAndNet)
 			gets(r, "dev", "acme/widget 1.3.0; acme/net/aws 1.0.0")
 		},
-		"2: a removed block outlasts the upgrade of another directory": func(r *repository) {
+		"1: a removed block outlasts the upgrade of another directory": func(r *repository) {
 			takeOutNet(r)
 			r.lock("--upgrade --root=//ahead")
 			r.root("dev", widgetAndNet)
 			gets(r, "dev", both("1.2.0"))
 		},
-		"2: the block that one directory loses": func(r *repository) {
+		"1: the block that one directory loses": func(r *repository) {
 			r.root("dev", widget)
 			r.root("qa", net)
 			gets(r, "qa", "acme/net/aws 1.2.0")
 		},
-		"3: its untracked lock file": func(r *repository) {
+		"2: its untracked lock file": func(r *repository) {
 			r.publish("acme/widget 1.1.5")
 			r.root("qa", widget)
 			r.untrackedLockFile("qa", "acme/widget 1.1.5")
 			gets(r, "qa", "acme/widget 1.1.5")
 		},
-		"3: not the untracked lock file of a directory that has providers": func(r *repository) {
+		"2: not the untracked lock file of a directory that has providers": func(r *repository) {
 			r.publish("acme/gadget 1.0.0")
 			r.root("qa", gadget)
 			r.lock("")
@@ -66,30 +66,30 @@ func TestFirstVersions(t *testing.T) {
 			r.untrackedLockFile("qa", "acme/widget 1.3.0")
 			gets(r, "qa", "acme/gadget 1.0.0; acme/widget 1.0.0")
 		},
-		"4: the oldest that others use for its constraint": func(r *repository) {
+		"3: the oldest that others use for its constraint": func(r *repository) {
 			r.root("qa", widgetAndNet)
 			gets(r, "qa", both("1.0.0"))
 		},
-		"4: also for a module without a backend that nothing calls": func(r *repository) {
+		"3: also for a module without a backend that nothing calls": func(r *repository) {
 			r.library("qa", widgetAndNet)
 			gets(r, "qa", both("1.0.0"))
 		},
-		"4: that comes before an older one for another constraint": func(r *repository) {
+		"3: that comes before an older one for another constraint": func(r *repository) {
 			r.root("behind", "acme/widget < 2.0; acme/net/aws < 2.0")
 			r.root("qa", widgetAndNet)
 			gets(r, "qa", both("1.1.0"))
 		},
-		"4: else the newest that is in use": func(r *repository) {
+		"3: else the newest that is in use": func(r *repository) {
 			r.publish(elements(both("1.4.0"))...)
 			r.root("qa", "acme/widget < 2.0; acme/net/aws < 2.0")
 			gets(r, "qa", both("1.3.0"))
 		},
-		"4: else the newest that is published": func(r *repository) {
+		"3: else the newest that is published": func(r *repository) {
 			r.publish(elements(both("1.4.0") + ";" + both("1.5.0"))...)
 			r.root("qa", "acme/widget >= 1.4; acme/net/aws >= 1.4")
 			gets(r, "qa", both("1.5.0"))
 		},
-		"4: a provider that is kept for a state is not in use": func(r *repository) {
+		"3: a provider that is kept for a state is not in use": func(r *repository) {
 			r.publish("acme/gadget 1.0.0")
 			r.root("legacy", gadget)
 			r.lock("")
@@ -115,44 +115,77 @@ func TestFirstCommits(t *testing.T) {
 		r.lock("")
 	}
 	stories{
-		"1: the tip, if it loses another module": func(r *repository) {
+		"the tip, if it loses another module": func(r *repository) {
 			calls(r, "new", otherRepository)
 			r.root("new", mainBranch)
 			gets(r, "new untried; dev tried")
 		},
-		"1: the tip, if it loses another spelling of the branch": func(r *repository) {
+		"the tip, if it loses another spelling of the branch": func(r *repository) {
 			calls(r, "new", otherSpelling)
 			r.root("new", mainBranch)
 			gets(r, "new untried; dev tried")
 		},
-		"1: the tip, although it has a removed block": func(r *repository) {
+		"the tip, although it has a removed block": func(r *repository) {
 			calls(r, "dev", otherRepository)
 			r.root("dev", mainBranch)
 			gets(r, "dev untried")
 		},
-		"1: the tip, if it has run unlocked": func(r *repository) {
+		"the tip, if it has run unlocked": func(r *repository) {
 			r.markUnlocked("new")
 			r.unit("new", mainBranch)
 			gets(r, "new untried; dev tried")
 		},
-		"2: its removed block": func(r *repository) {
+		"its removed block": func(r *repository) {
 			r.root("dev", "")
 			r.lock("")
 			r.root("dev", mainBranch)
 			gets(r, "dev tried")
 		},
-		"2: the block that one directory loses": func(r *repository) {
+		"the block that one directory loses": func(r *repository) {
 			r.root("dev", "")
 			r.root("new", mainBranch)
 			gets(r, "new tried")
 		},
-		"4: the oldest that others use, also beside another module": func(r *repository) {
+		"the tip, if it has had a local copy": func(r *repository) {
+			r.library("copy", "")
+			r.root("new", "../copy")
+			r.lock("")
+			r.root("new", mainBranch)
+			gets(r, "new untried; dev tried")
+		},
+		"the tip, if a local copy has taken the place of its removed block": func(r *repository) {
+			r.library("copy", "")
+			r.root("dev", "../copy")
+			r.lock("")
+			r.root("dev", mainBranch)
+			gets(r, "dev untried")
+		},
+		"its removed block, beside a local module that stays": func(r *repository) {
+			r.library("library", "")
+			r.root("dev", "../library")
+			r.lock("")
+			r.root("dev", "../library; "+mainBranch)
+			gets(r, "dev tried")
+		},
+		"the commit that a copied directory brings": func(r *repository) {
+			r.copy("dev", "new")
+			gets(r, "new tried; dev tried")
+		},
+		"the commit of its counterparts, in a promotion of another source": func(r *repository) {
+			calls(r, "new", otherRepository)
+			r.root("dev", otherRepository+"; "+mainBranch)
+			r.lock("")
+			r.root("new", otherRepository+"; "+mainBranch)
+			r.lock("--upgrade=" + otherRepository + " --root=//new --like=//dev")
+			r.has("new", otherRepository+" untried; "+mainBranch+" tried")
+		},
+		"the tip, also beside another module": func(r *repository) {
 			calls(r, "new", otherRepository)
 			r.root("new", otherRepository+"; "+mainBranch)
 			r.lock("")
-			r.has("new", otherRepository+" untried; "+mainBranch+" old")
+			r.has("new", otherRepository+" untried; "+mainBranch+" untried")
 		},
-		"4: the tip, if the others have only removed blocks": func(r *repository) {
+		"the tip, if the others have only removed blocks": func(r *repository) {
 			for _, dir := range []string{"dev", "qa", "prod"} {
 				r.root(dir, "")
 			}

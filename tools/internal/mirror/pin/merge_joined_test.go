@@ -23,7 +23,7 @@ func TestMergeOfADirectoryThatReturnsToABranch(t *testing.T) {
 			r.hasCommits("qa a; dev b; prod b")
 		},
 		"directories that are behind and ahead stay": func(r *repository) {
-			r.root("behind", mainBranch)
+			r.copy("prod", "behind")
 			r.lock("--upgrade=" + mainBranch + ":c --root=//dev")
 			r.merge(returns(r), r.locks(upgradesAll+" --root=//prod"))
 			r.lock("")

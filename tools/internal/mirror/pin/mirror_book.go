@@ -180,7 +180,9 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
 			all = append(all, b)
 		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
-			b.State, b.Rival = tfversions.Removed, ""
+			if b.State, b.Rival = tfversions.Removed, ""; !hasVersions(b.Source) && len(w.consumers) > 0 {
+				b.Calls = w.consumers[0].localSites() // see State.losesLocalCopy
+			}
 			all = append(all, b)
 		}
 	}

@@ -126,12 +126,12 @@ func TestUnusedTags(t *testing.T) {
 
 func TestUnusedCommits(t *testing.T) {
 	stories{
-		"a new directory does not get it, and needs no plain name": func(r *repository) {
+		"it leaves at once, and a new directory does not get it": func(r *repository) {
 			r.lock("--upgrade --root=//... --like=//dev")
 			r.root("new", mainBranch)
 			r.lock("")
-			r.hasCommits("new tried; prod tried")
-			r.mirrors(mainBranch + " tried")
+			r.hasCommits("new untried; prod tried")
+			r.mirrors(mainBranch + " tried; " + mainBranch + " untried")
 		},
 		"it leaves if a merge gives its name to another commit": func(r *repository) {
 			r.merge(r.locks(upgradeMain+" --root=//qa"), r.locks("--upgrade"))

@@ -132,7 +132,7 @@ func TestMovedBlocksOfABranch(t *testing.T) {
 			r.lockAndCommit("")
 			r.root("copy", "dns="+mainBranch)
 			r.lock("")
-			r.hasCommits("copy old; dev tried; prod old; qa untried")
+			r.hasCommits("copy untried; dev tried; prod old; qa untried")
 		},
 		"a directory that calls the branch already keeps its own commit": func(r *repository) {
 			r.root("prod", "other="+mainBranch)

@@ -53,19 +53,17 @@ func TestStacksWithRemoteTemplates(t *testing.T) {
 			r.stackHas("prod", "old")
 			r.warnedBy()
 		},
-		"a new stack gets the oldest commit": func(r *repository) {
-			r.lockAndCommit(upgradeDev)
+		"a new stack gets the tip": func(r *repository) {
 			r.stack("qa", mainBranch, "db")
 			r.lock("")
-			r.stackHas("qa", "old")
+			r.stackHas("qa", "tried")
+			r.stackHas("prod", "old")
 		},
 		"a stack that has run without being locked gets the tip": func(r *repository) {
 			r.markUnlocked("qa")
 			r.stack("qa", mainBranch, "db", "web")
-			r.stack("new", mainBranch, "db")
 			r.lock("")
 			r.stackHas("qa", "tried")
-			r.stackHas("new", "old")
 			r.stackHas("prod", "old")
 			r.push(mainBranch, "untried")
 			r.lock("")

@@ -17,13 +17,15 @@ import (
 )
 
 // ErrSwitchedRef stops a plan with a commit that may lack what the directory has applied from another source. The plan would destroy that.
-var ErrSwitchedRef = errors.New("a call has switched to a Git branch whose commit was locked for other directories")
+var ErrSwitchedRef = errors.New("a call has switched to a Git branch whose locked commit may be older than what it has applied")
 
 // Call is a call of a remote module, the source of a unit, or the template of a generated directory.
 type Call struct {
 	Dir        string // whose record counts
 	Source     module.Source
 	IsTemplate bool
+	// IsStateless marks a call in the tests of a module, which can destroy nothing, and cannot download the tip.
+	IsStateless bool
 
 	// These are as in former.Need. The zero values suit a source or a template.
 	Site, Home string
@@ -61,19 +63,15 @@ func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	}
 	var commit string
 	switch found := c.blocksIn(record); {
-	case len(found) > 0 && (found[0].IsCurrent() || len(commits) > 0): // the next lock gives a call that returns its removed block
+	case slices.ContainsFunc(found, tfversions.Block.IsCurrent):
 		commit = found[0].Version
-	case len(commits) == 0, plain != nil && !r.mirror.IsOnlyGathered(source, ""):
+	case len(commits) == 0, plain != nil && r.isForAllCallers(c):
 		return plain, nil
-	case len(commits) == 1:
+	case c.IsStateless && len(commits) == 1:
 		commit = commits[0]
 	default:
-		var inUse []string
-		if commit, inUse, err = r.Ask(Question{Dir: c.Dir, Source: source, Fitting: commits, Find: c.blocksIn}); err != nil {
+		if commit, err = r.broughtCommit(c, found); commit == "" {
 			return nil, err
-		}
-		if commit == "" && (plain == nil || !slices.Contains(inUse, plain.Package.Commit)) {
-			commit = inUse[0]
 		}
 	}
 	if pkg := r.packageOf(source, commit); pkg != nil || commit == "" {
@@ -85,6 +83,28 @@ func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	return nil, cmp.Or(refusal(module.AtCommit(source, commit)), refusal(source), r.Lacking(source, commit))
 }
 
+// isForAllCallers reports whether the package with the plain name of a ref also serves a directory without a block. A hand-written entry
+// is for the calls that locking cannot read, and a tag has one commit. A former providers.json has no file for a copy to take along.
+func (r *Reader) isForAllCallers(c Call) bool {
+	isTag := !c.Source.LooksLikeBranch() && len(r.commitsOf(c.Source.Package)) == 1
+	return isTag || !r.mirror.IsOnlyGathered(c.Source.Package, "") || r.IsFormer() && !r.canAsk(c.Dir)
+}
+
+// broughtCommit returns the commit that the next lock would give a call without a current block, because the call has returned or moved.
+// It returns "" if the call would get the tip, which only the tool can download. removed are the call's blocks.
+func (r *Reader) broughtCommit(c Call, removed tfversions.Blocks) (string, error) {
+	if !r.canAsk(c.Dir) {
+		return "", nil
+	}
+	source := c.Source.Package
+	if f, _ := r.forecasts(c.Dir); !f.IsCovered || slices.Contains(f.NeedsTip, source) { // without a forecast, the tip is the safe choice
+		return "", nil
+	}
+	find := func(next *tfversions.Record) tfversions.Blocks { return slices.Concat(c.blocksIn(next), removed) }
+	commit, _, err := r.Ask(Question{Dir: c.Dir, Source: source, Fitting: r.commitsOf(source), Find: find})
+	return commit, err
+}
+
 func (r *Reader) commitsOf(branch string) (commits []string) {
 	for _, pkg := range r.mirror.Modules {
 		if module.WithoutCommit(pkg.Source) == branch && !slices.Contains(commits, pkg.Package.Commit) {
@@ -94,32 +114,29 @@ func (r *Reader) commitsOf(branch string) (commits []string) {
 	return commits
 }
 
-// CheckBranches judges those of all calls of a directory that have no block, and so get a commit that was locked for other directories.
-// For example, dev has applied ref=work, and returns to ref=main. The locked commit of main may lack the merged work, and only locking
-// gives dev the tip. So that stops a command that plans. For any other such call, the result is a warning.
+// CheckBranches judges the calls of a directory that get a commit without a block of their own. For example, dev has applied ref=work,
+// and returns to ref=main, which another call of dev follows. The locked commit of main may lack the merged work, and only locking gives
+// dev the tip. So that stops a command that plans. For any other such call, the result is a warning.
 func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ error) {
 	var lines []string
 	for _, c := range calls {
 		source := c.Source.Package
-		if !c.Source.LooksLikeBranch() || len(r.commitsOf(source)) == 0 || r.IsRecorded(c) && !(plans && r.hasJoinedOwnBranch(c)) {
+		if !c.Source.LooksLikeBranch() || len(r.commitsOf(source)) == 0 || !r.canAsk(c.Dir) {
 			continue
 		}
-		isOpen := r.mirror.IsOnlyGathered(source, "") // a hand-written entry is for the calls that locking cannot read
-		line := fmt.Sprintf("%s has no commit of %s, so it may get older code than it has applied", c.Dir, module.Shown(source))
-		if plans && r.hasSwitched(c, calls, isOpen) {
-			return "", fmt.Errorf("%w. %s.\nTo lock the branch's latest commit for this directory, run: %s\n%s",
-				ErrSwitchedRef, line, hub.LockCommand(), AfterLocking())
+		if plans && r.hasSwitched(c, calls) {
+			return "", fmt.Errorf("%w: %s in %s.\nTo lock the branch's latest commit for this directory, run: %s\n%s",
+				ErrSwitchedRef, module.Shown(source), c.Dir, hub.LockCommand(), AfterLocking())
 		}
-		if !isOpen || !r.canAsk(c.Dir) {
+		if r.IsRecorded(c) || !r.mirror.IsOnlyGathered(source, "") {
 			continue
 		}
-		if r.OnlyLocked {
-			if f, _ := r.forecasts(c.Dir); len(c.blocksIn(f.Record)) > 0 || slices.Contains(f.NeedsTip, source) {
-				return "", fmt.Errorf("%w, which with_mirror --locked refuses. %s.\nTo select the commit, run: %s\n%s",
-					ErrUnrecorded, line, hub.LockCommand(), AfterLocking())
-			}
+		pkg, err := r.Package(c)
+		if errors.Is(err, ErrUnrecorded) { // a new unit may have been generated with the commit of its stack
+			return "", err
 		}
-		if !slices.Contains(lines, line) {
+		line := fmt.Sprintf("%s has no commit of %s yet, and gets the one that locking would select", c.Dir, module.Shown(source))
+		if pkg != nil && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
@@ -129,34 +146,30 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 	return fmt.Sprintf("%s.\n%s\n%s", strings.Join(lines, ".\n"), HowToRecord(), AfterLocking()), nil
 }
 
-// hasJoinedOwnBranch reports whether a call has left another ref for a branch that other calls of its directory follow already.
-func (r *Reader) hasJoinedOwnBranch(c Call) bool {
-	record, _ := r.Of(c.Dir, c.Need())
+// hasSwitched reports whether the next lock would give a call the tip, while it may get the commit of its directory, of its stack or of a
+// hand-written entry until then. That is slow to ask, so the record is looked at first.
+func (r *Reader) hasSwitched(c Call, calls []Call) bool {
+	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
 	omitsCall := func(b tfversions.Block) bool { return len(b.Calls) > 0 && !b.Names(c.Site) }
-	if !r.canAsk(c.Dir) || !slices.ContainsFunc(c.blocksIn(record), omitsCall) {
-		return false
-	}
-	f, _ := r.forecasts(c.Dir)
-	return slices.Contains(f.NeedsTip, c.Source.Package)
-}
-
-// hasSwitched reports whether the next lock would give an unrecorded call the tip. That is slow to ask, so the record is looked at first.
-// It does not tell for a template, whose stack file may be marked instead. A former providers.json omits the calls in local modules.
-func (r *Reader) hasSwitched(c Call, calls []Call, isOpen bool) bool {
-	record, _ := r.Of(c.Dir)
 	isLeft := func(b tfversions.Block) bool {
 		isCalled := slices.ContainsFunc(calls, func(other Call) bool { return other.Source.Package == b.Source })
 		return b.Kind == fact.OfModule && b.IsCurrent() && !isCalled
 	}
-	hasLeft := record != nil && (record.IsUnlocked || slices.ContainsFunc(record.Blocks, isLeft))
-	if !r.canAsk(c.Dir) {
-		return hasLeft && isOpen
+	var mayHaveSwitched bool
+	switch {
+	case r.IsRecorded(c):
+		mayHaveSwitched = slices.ContainsFunc(c.blocksIn(record), omitsCall)
+	case r.mirror.IsOnlyGathered(c.Source.Package, ""):
+		mayHaveSwitched = c.IsTemplate
+	default:
+		record, _ = r.Of(c.Dir)
+		mayHaveSwitched = record != nil && (record.IsUnlocked || slices.ContainsFunc(record.Blocks, isLeft))
 	}
-	if isDoubtful := isOpen && (c.IsTemplate || r.IsFormer()); !hasLeft && !isDoubtful {
+	if !mayHaveSwitched {
 		return false
 	}
-	f, err := r.forecasts(c.Dir)
-	return slices.Contains(f.NeedsTip, c.Source.Package) || hasLeft && isOpen && (f.IsCovered || err != nil)
+	f, _ := r.forecasts(c.Dir) // without a forecast, nothing shows a switch
+	return slices.Contains(f.NeedsTip, c.Source.Package)
 }
 
 // HowToRecord follows a warning about a missing block.

@@ -1,6 +1,7 @@
 package records_test
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -62,52 +63,70 @@ func TestCommitOfABranch(t *testing.T) {
 		own        *tfversions.Record
 		next       *records.Forecast
 		onlyLocked bool
-		want       string
+		want       string // empty if the tool downloads the tip
 		err        error
 	}{
-		"under the plain name":   {own: onBranch(plain), want: plain},
-		"under its own name":     {own: onBranch(ahead), want: ahead},
-		"restored":               {own: onBranch(gone), next: covered, err: records.ErrLacking},
-		"restored in a copy":     {own: onBranch(gone), err: records.ErrLacking},
-		"excluded, with a file":  {own: onBranch(gone), next: &records.Forecast{}, want: plain},
-		"excluded, plain unused": {next: &records.Forecast{InUse: onBranch(ahead).Blocks}, want: ahead},
-		"returning call":         {own: removed, want: ahead},
-		"new":                    {next: covered, want: ahead},
-		"new, under --locked":    {next: covered, onlyLocked: true, err: records.ErrUnrecorded},
-		"new, in a copy":         {err: records.ErrUnrecorded},
-		"perhaps renamed":        {next: &records.Forecast{IsCovered: true, UnclearMove: errors.New("moved?")}, err: records.ErrUnrecorded},
+		"under the plain name":  {own: onBranch(plain), want: plain},
+		"under its own name":    {own: onBranch(ahead), want: ahead},
+		"restored":              {own: onBranch(gone), next: covered, err: records.ErrLacking},
+		"restored in a copy":    {own: onBranch(gone), err: records.ErrLacking},
+		"excluded, with a file": {own: onBranch(gone), next: &records.Forecast{}},
+		"excluded":              {next: &records.Forecast{InUse: onBranch(ahead).Blocks}},
+		"returning call":        {own: removed, next: &records.Forecast{IsCovered: true}, want: ahead},
+		"returning from a tag":  {own: removed, next: &records.Forecast{IsCovered: true, NeedsTip: []string{branch}}},
+		"moved":                 {next: covered, want: ahead},
+		"moved, under --locked": {next: covered, onlyLocked: true, err: records.ErrUnrecorded},
+		"new":                   {next: &records.Forecast{IsCovered: true, InUse: onBranch(plain).Blocks}},
+		"new, in a copy":        {},
+		"perhaps renamed":       {next: &records.Forecast{IsCovered: true, UnclearMove: errors.New("moved?")}, err: records.ErrUnrecorded},
 	} {
 		r := readerOf(c.own, c.next)
 		r.OnlyLocked = c.onlyLocked
 		pkg, err := r.Package(callOf("dev", branch))
-		if !errors.Is(err, c.err) || err == nil && pkg.Package.Commit != c.want {
+		if !errors.Is(err, c.err) || cmp.Or(pkg, &stage.RemoteModule{}).Package.Commit != c.want {
 			t.Errorf("%s: got %+v and %v, want %q and %v", name, pkg, err, c.want, c.err)
 		}
 	}
 }
 
-func TestSwitchToABranchStopsOnlyAPlan(t *testing.T) {
-	usesNet, covered := recordOf(recordstest.Module(net, "1.0.0")), &records.Forecast{IsCovered: true}
-	for name, c := range map[string]struct {
-		own       *tfversions.Record
-		next      *records.Forecast
-		callsNet  bool
-		isRefused bool
-	}{
-		"from a registry":         {own: usesNet, next: covered, isRefused: true},
-		"in a target":             {own: usesNet, isRefused: true},
-		"from an unlocked source": {own: &tfversions.Record{IsUnlocked: true}, next: covered, isRefused: true},
-		"a further call":          {own: usesNet, next: covered, callsNet: true},
-		"a new directory":         {next: covered},
-		"an excluded directory":   {own: usesNet, next: &records.Forecast{}},
-	} {
-		calls := []records.Call{callOf("dev", branch)}
-		if c.callsNet {
-			calls = append(calls, callOf("dev", net))
+func TestOnlyCommitOfOthersServesOnlyTests(t *testing.T) {
+	m := mirror
+	m.Modules = m.Modules[:1]
+	for _, isStateless := range []bool{true, false} {
+		call := callOf("dev", branch)
+		call.IsStateless = isStateless
+		if pkg, err := records.New(m, provider.Terraform, nil).Package(call); err != nil || (pkg != nil) != isStateless {
+			t.Errorf("with IsStateless = %t: got %+v and %v", isStateless, pkg, err)
 		}
+	}
+}
+
+func TestSwitchToABranchStopsOnlyAPlanWithAnOlderCommit(t *testing.T) {
+	usesNet, hasOtherCall := recordOf(recordstest.Module(net, "1.0.0")), onBranch(plain)
+	hasOtherCall.Blocks[0].Calls = []string{"module.other"}
+	switched := &records.Forecast{IsCovered: true, NeedsTip: []string{branch}}
+	for name, c := range map[string]struct {
+		own                       *tfversions.Record
+		next                      *records.Forecast
+		isTemplate, isHandWritten bool
+		isRefused, warns          bool
+	}{
+		"to the branch of another call": {own: hasOtherCall, next: switched, isRefused: true},
+		"to a hand-written entry":       {own: usesNet, next: switched, isHandWritten: true, isRefused: true},
+		"of a template":                 {own: usesNet, next: switched, isTemplate: true, isRefused: true},
+		"to the tip":                    {own: usesNet, next: switched},
+		"a copied call":                 {own: hasOtherCall, next: &records.Forecast{IsCovered: true}},
+		"a moved call":                  {next: &records.Forecast{IsCovered: true, Record: onBranch(ahead)}, warns: true},
+	} {
+		m, call := mirror, callOf("dev", branch)
+		if call.IsTemplate = c.isTemplate; c.isHandWritten {
+			m.ModuleEntries = nil
+		}
+		r := records.New(m, provider.Terraform, func(string) (*tfversions.Record, error) { return c.own, nil })
+		r.NextLock = func(string) (records.Forecast, error) { return *c.next, nil }
 		for _, plans := range []bool{true, false} {
-			warning, err := readerOf(c.own, c.next).CheckBranches(calls, plans)
-			if errors.Is(err, records.ErrSwitchedRef) != (c.isRefused && plans) || (warning != "") != (err == nil && c.next != nil) {
+			warning, err := r.CheckBranches([]records.Call{call}, plans)
+			if errors.Is(err, records.ErrSwitchedRef) != (c.isRefused && plans) || (warning != "") != c.warns {
 				t.Errorf("%s, with plans = %t: got %q and %v", name, plans, warning, err)
 			}
 		}

@@ -1,7 +1,6 @@
 package served
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,8 +85,7 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 		return i, err
 	}
 	if run.Plans {
-		_, errSwitch := l.Records.CheckBranches(i.Calls, true)
-		if err := cmp.Or(errSwitch, l.CheckTrials("", i.Calls)); err != nil {
+		if err := l.CheckTrials("", i.Calls); err != nil {
 			return i, err
 		}
 	}
