@@ -71,6 +71,14 @@ func TestDeletedFileIsNotReplacedByASection(t *testing.T) {
 	w.expectSame("role", tfversions.Directory, w.recordOf("module").Role)
 }
 
+func TestDeletionOfAVersionsFileIsReportedAsSuch(t *testing.T) {
+	w := newAheadTeam(t)
+	w.remove("prod/net.tf")
+	w.write("prod/main.tf", localBackend)
+	w.expectMentions(w.lock(0, "--prune", "--dry-run"), map[string]int{"would delete " + prodVersions: 1, "write " + prodVersions: 0})
+	w.expectMentions(w.relock("--prune"), map[string]int{"deleted " + prodVersions: 1, "wrote " + prodVersions: 0})
+}
+
 func TestDeletedVersionsFileIsNotReplaced(t *testing.T) {
 	w := newAheadTeam(t)
 	w.git("rm", versionsOfDir("dev"))

@@ -26,6 +26,7 @@ type LockReport struct {
 	HeldBack []HeldBack            // what an upgrade has not taken for another reason
 	Sides    []resolution.Disputed // what the sides of a merge in progress have locked differently; nil in a check
 	Written  []string              // the paths of the files that the run changes, or would change without DryRun
+	Removed  []string              // those of Written that it deletes
 
 	IsFirst     bool     // nothing was locked before
 	Deleted     []string // the lockfile or mirror_json, if the user has deleted it since HEAD
@@ -116,6 +117,11 @@ func (o LockOptions) newLockReport(
 		}
 		for _, d := range outdated {
 			r.Written = append(r.Written, d.File)
+		}
+		for _, edit := range c.edits {
+			if edit.new == nil {
+				r.Removed = append(r.Removed, g.abs(edit.name))
+			}
 		}
 		hasChanged := len(r.Written) > 0 || g.Lock.IsJustRecorded
 		r.IsFirst = hasChanged && len(r.Deleted) == 0 && isFirstLock(g)
