@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -25,6 +26,9 @@ var ErrBehindTrial = errors.New("the locked commit is older than the code that t
 
 const tipTimeout = 20 * time.Second
 
+// unanswered follows a commit in the file of trials while the server has not said whether that commit is the tip.
+const unanswered = "?"
+
 // NoteTrial comes before a locked package replaces a Git clone of another ref. If the package is behind that clone, it calls NoteReturn.
 // The clone must be that of a Git source: the .git of an archive could configure commands.
 func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.RemoteModule) error {
@@ -42,12 +46,32 @@ func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.Re
 // NoteReturn is for a directory that comes from another ref. It adds the locked commit to a file, by its branch, unless the branch is still
 // at that commit. Then the trial has not been merged, and the plain tool would drop it too.
 func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteModule) error {
-	if _, isBranch := r.branchOf(pkg); !isBranch || r.Tip(ctx, filepath.Dir(file), pkg) == pkg.Package.Commit || ctx.Err() != nil {
-		return ctx.Err()
+	if _, isBranch := r.branchOf(pkg); !isBranch {
+		return nil
 	}
 	trials := map[string]string{}
 	fsutil.LoadJSON(file, &trials)
-	trials[module.WithoutCommit(pkg.Source)] = pkg.Package.Commit
+	return r.askAboutTrial(ctx, file, trials, pkg)
+}
+
+// askAboutTrial updates the entry of a package in trials, and in their file. An entry that the server has confirmed before stays.
+func (r *Reader) askAboutTrial(ctx context.Context, file string, trials map[string]string, pkg stage.RemoteModule) error {
+	branch, commit := module.WithoutCommit(pkg.Source), pkg.Package.Commit
+	if trials[branch] == commit {
+		return nil
+	}
+	switch tip := r.Tip(ctx, filepath.Dir(file), pkg); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case tip == "":
+		trials[branch] = commit + unanswered
+	case tip != commit:
+		trials[branch] = commit
+	case trials[branch] == commit+unanswered:
+		delete(trials, branch)
+	default:
+		return nil
+	}
 	return fsutil.SavePublicJSON(file, trials)
 }
 
@@ -57,7 +81,7 @@ func (r *Reader) branchOf(pkg stage.RemoteModule) (_ module.Source, isBranch boo
 }
 
 // Tip asks the server for the latest commit of a package's branch. The result is empty if there is no answer, or no branch. Git runs in
-// dir, which must be writable.
+// dir, which must be writable. It ignores the checkout around dir, whose settings may have the token of a CI job.
 func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) string {
 	source, isBranch := r.branchOf(pkg)
 	if !isBranch {
@@ -70,13 +94,13 @@ func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) st
 	if ref != "" {
 		name = "refs/heads/" + strings.TrimPrefix(ref, "refs/heads/")
 	}
-	line, _ := git.Runner{Dir: dir, Spool: dir}.Line(ctx, "ls-remote", "--", url, name)
+	line, _ := git.Runner{Dir: dir, Spool: dir, Flags: []string{"--git-dir=" + os.DevNull}}.Line(ctx, "ls-remote", "--", url, name)
 	tip, _, _ := strings.Cut(line, "\t")
 	return tip
 }
 
 // CheckTrials returns ErrBehindTrial if a call still has a commit that NoteTrial has added to a file.
-func (r *Reader) CheckTrials(file string, calls []Call) error {
+func (r *Reader) CheckTrials(ctx context.Context, file string, calls []Call) error {
 	var trials map[string]string
 	fsutil.LoadJSON(file, &trials)
 	for _, c := range calls {
@@ -84,7 +108,14 @@ func (r *Reader) CheckTrials(file string, calls []Call) error {
 		if trials[branch] == "" {
 			continue
 		}
-		if pkg, _ := r.Package(c); pkg == nil || pkg.Package.Commit != trials[branch] {
+		pkg, _ := r.Package(c)
+		if pkg == nil || pkg.Package.Commit != strings.TrimSuffix(trials[branch], unanswered) {
+			continue
+		}
+		if err := r.askAboutTrial(ctx, file, trials, *pkg); err != nil {
+			return err
+		}
+		if trials[branch] == "" {
 			continue
 		}
 		upgrade := []string{shell.Word("--upgrade=" + branch)}

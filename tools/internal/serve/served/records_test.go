@@ -70,7 +70,7 @@ func TestReturnFromAnUnlockedTrial(t *testing.T) {
 		}
 
 		b.write("main.tf", call("m", source+"main", ""))
-		check := func() error { return b.in(".").CheckTrials("", b.refresh().Calls) }
+		check := func() error { return b.in(".").CheckTrials(t.Context(), "", b.refresh().Calls) }
 		for range 2 { // the first command replaces the clone
 			if err := check(); errors.Is(err, records.ErrBehindTrial) != isMerged {
 				t.Errorf("with isMerged = %t: %v", isMerged, err)

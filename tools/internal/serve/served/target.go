@@ -85,7 +85,7 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 		return i, err
 	}
 	if run.Plans {
-		if err := l.CheckTrials("", i.Calls); err != nil {
+		if err := l.CheckTrials(ctx, "", i.Calls); err != nil {
 			return i, err
 		}
 	}

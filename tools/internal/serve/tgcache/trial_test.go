@@ -6,6 +6,7 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/records"
 	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -62,4 +63,16 @@ func TestFirstVersionsFileKeepsTheCopyAndItsPlan(t *testing.T) {
 	b.shows(b.locked(1, "cd dev; terragrunt plan"), tfversions.ErrConflict.Error())
 	b.shows(b.locked(0, "cd dev; terragrunt state list; terragrunt output"), "<locked>")
 	b.wasOffline()
+}
+
+func TestReturnAsksAgainAfterNoAnswerAndIgnoresTheCheckoutsSettings(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.lockMain(registry.Files{"net/main.tf": gives("locked")}, map[string]string{"app": ""})
+	b.fill("app")
+	b.write(b.copyOf("app")+versionFile, locate.Hash("ref=feature")) // as plain Terragrunt does for a trial
+	const misleads = "url./nowhere/.insteadOf https://" + gitHost + "/"
+	b.run(0, "sh", "-ec", "git init -q; git config "+misleads+"; git config --file ~/offline "+misleads)
+	b.shows(b.sh(1, "cd app; GIT_CONFIG_GLOBAL=~/offline terragrunt plan"), records.ErrBehindTrial.Error())
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "<locked>")
 }
