@@ -30,27 +30,32 @@ func mayHaveHook(unit terragrunt.Unit, command string) bool {
 
 func mayHaveDownloadHook(unit terragrunt.Unit) bool { return mayHaveHook(unit, downloadCommand) }
 
-// judgeHooks comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
-// replaces the files in names. Terragrunt may have to download on every run, so the command continues unless a hook's work is at stake.
-func (c unitCopy) judgeHooks(unit terragrunt.Unit, old stamp, fresh string, names []string) error {
-	stop := func(names []string) error {
+// judgeRefill comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
+// replaces the files in names. Terragrunt may have to download on every run, so the command continues if the refill only exchanges the
+// files of one revision for those of another. unprepared are the files that Terragrunt would have treated differently in the locked one.
+func (c unitCopy) judgeRefill(unit terragrunt.Unit, old stamp, fresh string, names, unprepared []string) error {
+	stop := func(names ...[]string) error {
 		return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If Terragrunt must "+
 			"download it, as for a Git filter, set the source's ref to the locked commit, and let no hook change its files before init",
-			ErrRefilled, printable.Few(names))
+			ErrRefilled, printable.Few(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names...))))))
 	}
+	names = slices.Concat(names, c.rules(fresh, old.Own).Compare(refill.Fingerprint(fresh)).Extra) // which the refill sets aside too
+	unchanged := refill.Copy{Dir: c.top}.Matching(old.Files)
+	isUnexplained := func(name string) bool { return !c.isAsCloned(name) && unchanged[name] == "" }
 	command := c.cache.Line.Command
-	isInit, isHooked := command == "init", mayHaveHook(unit, "init") || mayHaveHook(unit, command)
-	isEdited := slices.ContainsFunc(names, func(name string) bool { return !c.isAsCloned(name) })
+	isHooked := mayHaveHook(unit, "init") || mayHaveHook(unit, command)
 	added := c.addedFiles(old, fresh)
 	switch {
-	case !isInit && (isHooked || isEdited): // Terragrunt has skipped init with its hooks, or has run them on other files
+	case len(unprepared) > 0, slices.ContainsFunc(names, isUnexplained): // as by the generate block of a file in --config
+		return stop(names, unprepared)
+	case command != "init" && isHooked: // Terragrunt has skipped init with its hooks, or has run them on other files
 		return stop(names)
-	case isHooked && (isEdited || len(added) > 0): // the next run repeats that hook with the locked files
-		return stop(slices.Concat(names, without(added, names)))
-	case mayHaveDownloadHook(unit) && len(added) > 0: // no run repeats it
+	case len(added) == 0:
+		return nil
+	case mayHaveDownloadHook(unit) && !isHooked: // no run repeats it
 		return notLocked("an init-from-module hook may have made these files from another commit: " + printable.Few(added))
 	}
-	return nil
+	return stop(names, added) // the next run makes them from the locked files
 }
 
 // addedFiles returns those files of the copy that neither a source nor the unit explains.

@@ -2,12 +2,14 @@ package tgcache_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/serve/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // lockMain locks the first commit of main, and returns a function that pushes another.
@@ -77,5 +79,54 @@ func TestWorkOfAHookOnAMovedBranchIsNeverUsedSilently(t *testing.T) {
 			b.shows(b.sh(1, "cd "+dir+"; terragrunt plan --source-update"), tgcache.ErrRefilled.Error())
 		}
 		b.shows(b.sh(0, "cd once; terragrunt plan"), "<locked>", tgcache.ErrNotLocked.Error())
+	})
+}
+
+func TestRefillUnderACommandKeepsWhatTerragruntHasCopied(t *testing.T) {
+	bothWays(t, func(b *bed) {
+		const lists = `output "files" { value = "<${join(",", fileset(path.module, ".policies/?"))}>" }`
+		push := b.lockMain(registry.Files{"net/main.tf": gives("locked") + lists, "net/.terraform.lock.hcl": "# locked\n"},
+			map[string]string{"app": `include_in_copy = [".policies", ".policies/*"]` + "\n"})
+		b.write("app/.policies/a", "a")
+		b.write("app/terragrunt.hcl", fsutil.Load(b.path("app/terragrunt.hcl"))+generates("more.tf", "overwrite", gives("generated"))+keepsState)
+		push(registry.Files{"net/main.tf": gives("moved"), "net/.terraform.lock.hcl": "# moved\n"})
+		b.shows(b.locked(0, "cd app; terragrunt apply -auto-approve --source-update"), "<locked>", "<generated>", "<.policies/a>")
+		b.shows(fsutil.Load(b.copyOf("app")+"/net/.terraform.lock.hcl"), "!moved")
+		if !fsutil.Exists(b.path("app/kept.tfstate")) {
+			b.Error("the generated backend was not used")
+		}
+		b.must(os.Remove(b.path("app/.policies/a")))
+		b.shows(b.locked(0, "cd app; terragrunt plan"), `-> "<>"`)
+	})
+}
+
+const keepsState = `remote_state {
+  backend  = "local"
+  config   = { path = "${get_terragrunt_dir()}/kept.tfstate" }
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+}
+`
+
+func TestCommandStopsIfTerragruntWouldPrepareTheLockedCommitDifferently(t *testing.T) {
+	bothWays(t, func(b *bed) {
+		push := b.lockMain(registry.Files{"net/main.tf": gives("locked"), "net/gone.tf": gives("gone")},
+			map[string]string{"other": "", "skips": "", "removes": ""})
+		unit := fsutil.Load(b.path("other/terragrunt.hcl"))
+		b.write("other/prod.hcl", unit+keepsState)
+		b.write("skips/terragrunt.hcl", unit+generates("new.tf", "skip", gives("generated")))
+		const disabled = "{\ndisable = true\nif_disabled = \"remove\""
+		b.write("removes/terragrunt.hcl", unit+strings.Replace(generates("gone.tf", "skip", ""), "{", disabled, 1))
+		push(registry.Files{"net/main.tf": gives("moved"), "net/new.tf": gives("added")})
+		for line, wanted := range map[string]string{
+			"cd other; terragrunt apply -auto-approve --config prod.hcl": "<locked>",
+			"cd skips; terragrunt plan":                                  "<generated>",
+			"cd removes; terragrunt plan":                                "!<gone>",
+		} {
+			b.shows(b.sh(1, line+" --source-update"), tgcache.ErrRefilled.Error())
+			b.shows(b.sh(0, line), wanted, "!<added>")
+		}
+		if !fsutil.Exists(b.path("other/kept.tfstate")) {
+			b.Error("the generated backend was not used")
+		}
 	})
 }

@@ -111,7 +111,7 @@ func TestEditedStoreReachesNoUnit(t *testing.T) {
 	b.expect("", registry.Files{link: resource + gives("edited")}) // the repair has not written through the link
 
 	const pastTheShim = `terragrunt stack generate; cd .terragrunt-stack/a; "$UNSHIMMED" plan`
-	b.shows(b.in("past", 0, pastTheShim), "<locked>", "!<edited>")
+	b.shows(b.in("past", 1, pastTheShim), tgcache.ErrRefilled.Error(), "!<edited>")
 	b.shows(b.in("past", 0, pastTheShim), "<locked>", silent)
 }
 
