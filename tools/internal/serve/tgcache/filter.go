@@ -183,6 +183,32 @@ func (t term) mayMatch(top, dir string) bool {
 	return matches(dir)
 }
 
+// mustMatch reports whether a term is certain to keep a unit.
+func (t term) mustMatch(top, dir string) bool {
+	if t.certain == nil || t.followsGraph() {
+		return false
+	}
+	if t.isNegated {
+		t.isNegated = false
+		return !t.mayMatch(top, dir)
+	}
+	return dir != top && !slices.ContainsFunc(t.texts(top, dir), func(text string) bool { return !t.certain.MatchString(text) })
+}
+
+// selects reports whether a command has filters that are certain to select the unit in dir.
+func (c Command) selects(dir string) bool {
+	isSelected, hasSelection := false, false
+	for _, f := range c.filters {
+		matches := !slices.ContainsFunc(f, func(t term) bool { return !t.mustMatch(c.WorkingDir, dir) })
+		if !f[0].isNegated {
+			isSelected, hasSelection = isSelected || matches, true
+		} else if !matches { // a release may take a longer filter for an exclusion too
+			return false
+		}
+	}
+	return isSelected || !hasSelection && len(c.filters) > 0
+}
+
 // isExclusion is true for a filter that only removes units from those that the others select.
 func (f filter) isExclusion() bool { return len(f) == 1 && f[0].isNegated }
 

@@ -1,6 +1,7 @@
 package tgcache_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -109,6 +110,33 @@ func TestDependencyThatCannotBeEvaluatedMayBeAnyUnit(t *testing.T) {
 		b.must(b.try(b.cache(), ".", "run --all plan --filter "+filter))
 		if got := b.takeCopies(); got != want {
 			t.Errorf("%s fills %q, want %q", filter, got, want)
+		}
+	}
+}
+
+func TestUnitThatTheFiltersAreCertainToSelectIsRefusedEarly(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		file, text string
+		isRefused  bool
+	}{
+		{".terragrunt-excludes", "dev/*", true},
+		{".terragrunt-excludes", "prod/*", false},
+		{".terragrunt-excludes", "{dev,prod}/*", false},
+		{".terragrunt-filters", "!./dev/**", true},
+		{".terragrunt-filters", "./prod/** | !db\nreading=a.hcl", true},
+		{".terragrunt-filters", "./prod/**\n!reading=a.hcl", false},
+		{".terragrunt-filters", "./prod/** | reading=a.hcl", false},
+		{".terragrunt-filters", "^./prod/app...", false},
+	} {
+		b := newBed(t)
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": ""})
+		b.unit("prod/app", gitSource)
+		b.write(c.file, c.text)
+		cache := b.cache()
+		cache.Stale, cache.OnlyLocked = errors.New("stale"), true
+		if err := b.try(cache, ".", "run --all apply tfplan"); errors.Is(err, cache.Stale) != c.isRefused {
+			t.Errorf("%+v: got %v", c, err)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -24,6 +25,9 @@ const TerragruntTool = "TG_TF_PATH"
 // TerragruntToolFlag is the variable in which the shim passes on the value of Terragrunt's --tf-path.
 const TerragruntToolFlag = "TFMIRROR_TERRAGRUNT_TF_PATH"
 
+// TerragruntConfig is the variable in which the shim passes on tgcache.Command.ConfigFile.
+const TerragruntConfig = "TFMIRROR_TERRAGRUNT_CONFIG"
+
 // ErrOtherBinary stops a command for which plain Terragrunt would start another program.
 var ErrOtherBinary = errors.New("the unit's terraform_binary would be overruled")
 
@@ -33,17 +37,28 @@ func checkUnitBinary(c command, place locate.Place) error {
 		return nil
 	}
 	dir := cmp.Or(place.Unit, place.OutputsOf(), place.Dir)
-	if !slices.ContainsFunc(filekind.UnitFiles, func(name string) bool { return fsutil.Exists(filepath.Join(dir, name)) }) {
+	file := configFileOf(c, dir)
+	if file == "" {
 		return nil
 	}
 	everything := filepath.VolumeName(dir) + string(filepath.Separator) // the unit, or a file that it includes, may be outside the checkout
-	binary, isOther := terragrunt.NewEvaluator(everything, nil).OtherBinary(dir, c.Tool)
-	if !isOther {
+	evaluator := terragrunt.NewEvaluator(everything, nil)
+	evaluator.LookupEnv = func(name string) (string, bool) {
+		if value, isSet := os.LookupEnv(name); value != c.environ.Get(TerragruntTool) { // plain Terragrunt would not see our own value
+			return value, isSet
+		}
+		return "", false
+	}
+	binary := evaluator.BinaryIn(file, c.Tool)
+	if !binary.IsOther && !(binary.MayBeHidden && ignoresFiles(c.Tool, place.Dir)) {
 		return nil
 	}
 	hasShim := c.environ.Get(TerragruntDir) != ""
-	isOtherTool := binary.Text == string(provider.Terraform) || binary.Text == string(provider.OpenTofu)
-	at := fmt.Sprintf("%s:%d", fsutil.Relative(place.Checkout, binary.File), binary.Line)
+	isOtherTool := binary.IsOther && (binary.Text == string(provider.Terraform) || binary.Text == string(provider.OpenTofu))
+	at := "an include of " + fsutil.Relative(place.Checkout, file)
+	if binary.IsOther {
+		at = fmt.Sprintf("%s:%d", fsutil.Relative(place.Checkout, binary.File), binary.Line)
+	}
 	choose := "pass Terragrunt --tf-path="
 	if !hasShim {
 		choose = "set " + TerragruntTool + "="
@@ -60,10 +75,38 @@ func checkUnitBinary(c command, place locate.Place) error {
 				"To run that program, %sPROGRAM", c.Tool, at, choose)
 		}
 		return nil
+	case !binary.IsOther:
+		return fmt.Errorf("%w: %s cannot be evaluated without Terragrunt and may name tofu, and %s would ignore the unit's *.tofu files.\n"+
+			"Run a unit of OpenTofu with your own Terragrunt, outside with_mirror and the short commands. "+
+			"To run the locked %[3]s without those files, %s%[3]s", ErrOtherBinary, at, c.Tool, choose)
 	case binary.Unknown.IsSet():
 		return fmt.Errorf("%w: %s may name another program than %s, and cannot be evaluated without Terragrunt.\n"+
 			"To run the locked %[3]s, remove the attribute, or %s%[3]s", ErrOtherBinary, at, c.Tool, choose)
 	}
 	return fmt.Errorf("%w: %s names another program than %s.\nTo keep a script that starts the %[3]s on PATH, %sSCRIPT. "+
 		"To run the locked %[3]s itself, remove the attribute", ErrOtherBinary, at, c.Tool, choose)
+}
+
+// configFileOf returns the file from which Terragrunt has read the unit in dir, or "" if there is none.
+func configFileOf(c command, dir string) string {
+	chosen, workingDir := c.environ.Get(TerragruntConfig), c.environ.Get(TerragruntDir)
+	if workingDir == "" { // the shim was bypassed
+		chosen = cmp.Or(c.environ.Get("TG_CONFIG"), c.environ.Get("TERRAGRUNT_CONFIG"))
+	} else if filepath.IsAbs(chosen) && dir != fsutil.RealPath(workingDir) && dir != fsutil.RealPath(filepath.Dir(chosen)) { // a dependency
+		chosen = ""
+	}
+	for _, name := range slices.Concat([]string{chosen}, filekind.UnitFiles) {
+		if file := fsutil.Absolute(dir, name); name != "" && fsutil.Exists(file) {
+			return file
+		}
+	}
+	return ""
+}
+
+// ignoresFiles reports whether a directory has configuration that only OpenTofu would load.
+func ignoresFiles(tool provider.Tool, dir string) bool {
+	entries, _ := os.ReadDir(dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		return filekind.IsConfiguration(e.Name(), provider.OpenTofu) && !filekind.IsConfiguration(e.Name(), tool)
+	})
 }

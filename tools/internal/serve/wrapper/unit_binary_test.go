@@ -43,3 +43,35 @@ func TestUnitsBinaryIsNotOverruled(t *testing.T) {
 		}
 	}
 }
+
+func TestUnitsBinaryIsFoundWhereverTerragruntReadsIt(t *testing.T) {
+	const tofu, unread = `terraform_binary = "tofu"`, `include { path = run_cmd("where") }`
+	for _, c := range []struct {
+		unit, prod, code, script string
+		isRefused                bool
+	}{
+		{`terraform_binary = get_env("TG_TF_PATH", "tofu")`, "", "main.tf", "terragrunt output", true},
+		{`terraform_binary = get_env("TG_TF_PATH", "terraform")`, "", "main.tf", "terragrunt output", false},
+		{"", tofu, "main.tf", "terragrunt output --config prod.hcl", true},
+		{"", tofu, "main.tf", "terragrunt run --all output --config prod.hcl", true},
+		{"", tofu, "main.tf", "TG_CONFIG=prod.hcl $UNSHIMMED", true},
+		{"", tofu, "main.tf", "terragrunt output", false},
+		{tofu, "", "main.tf", "terragrunt output --config prod.hcl", false},
+		{unread, "", "main.tofu", "terragrunt output", true},
+		{unread, "", "main.tofu", "terragrunt output --tf-path=terraform", false},
+		{unread, "", "main.tf", "terragrunt output", false},
+	} {
+		b := newBed(t, "terraform")
+		terragrunt := filepath.Join(b.in("own").dir, "terragrunt")
+		testtools.WriteScript(t, terragrunt, "#!/bin/sh\ncd .terragrunt-cache/a/b && exec terraform output\n")
+		b.write("terragrunt.hcl", c.unit)
+		b.write("prod.hcl", c.prod)
+		b.write(".terragrunt-cache/a/b/"+c.code, "")
+		user := b.with("UNSHIMMED="+terragrunt, "PATH="+filepath.Dir(terragrunt)+":"+os.Getenv("PATH"))
+		r := user.run(user.withMirror("sh", "-c", c.script))
+		hasRun := strings.Contains(b.started(), "output")
+		if hasRun == c.isRefused || strings.Contains(r.Stderr, wrapper.ErrOtherBinary.Error()) != c.isRefused {
+			t.Errorf("%+v: got %+v", c, r)
+		}
+	}
+}
