@@ -41,10 +41,14 @@ func TestUnusedVersions(t *testing.T) {
 			r.lock("")
 			r.mirrors("acme/widget 1.0.0; acme/widget 1.2.0")
 		},
-		"it leaves with the last user of its source": func(r *repository) {
+		"a provider outlasts its last user until --prune, since another branch may add one": func(r *repository) {
 			r.remove("dev")
 			r.remove("prod")
-			r.lock("")
+			for range 2 {
+				r.lock("")
+				r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0 unused; acme/widget 1.2.0 unused")
+			}
+			r.lock("--prune")
 			r.mirrors("")
 		},
 		"nothing leaves while a directory is not checked out": func(r *repository) {

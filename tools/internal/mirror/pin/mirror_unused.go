@@ -73,11 +73,11 @@ func versionsIn(book tfversions.Book) versionSets {
 }
 
 // staysUnused decides on a stored line that nothing needs.
-func (h sourceHistory) staysUnused(r release) bool {
+func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 	before, now := h.before[r.source], h.now[r.source]
 	switch {
-	case len(now) == 0:
-		return false
+	case len(now) == 0: // a team often deletes a module's repository after its last call, and the line would then fail a bundle
+		return kind == Provider
 	case h.now.has(r.source, r.version): // only other subdirectories use this version, so the line costs no package
 		return h.isCalled[release{source: r.source, subdir: r.subdir}]
 	case len(before) == len(now) && len(without(now, before)) == 0:
