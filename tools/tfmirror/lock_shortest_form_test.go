@@ -71,6 +71,7 @@ func TestPatternThatMatchesNothingRemovesNoProvider(t *testing.T) {
 	w.must(os.RemoveAll(w.path("infra")))
 	w.requirements = []string{"..."}
 	w.relock()
+	w.lock(0, "--prune")
 	if facts := w.facts(); facts["verified/"+sourceNamed("widget")+"/1.0.0"] != nil {
 		t.Errorf("the provider of the deleted directory is still locked: %v", facts)
 	}
