@@ -187,8 +187,8 @@ func isRecovered(job Job, key string, recorded json.RawMessage) bool {
 }
 
 // isFromEarlierRelease reports whether a module's calls fact equals the wanted one, apart from members that earlier releases of
-// rules_tf_mirror did not record. CallVariables, LockFile, PackageContent, ProvidersWithout and WithTests decide versions, so they must not
-// go missing once they are committed.
+// rules_tf_mirror did not record. CallVariables, LockFile, ProvidersWithout and WithTests decide versions, so they must not go missing
+// once they are committed.
 func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
 	var calls, stored, before fact.ModuleCalls
 	if json.Unmarshal(wanted, &calls) != nil || json.Unmarshal(recorded, &stored) != nil {
@@ -202,7 +202,7 @@ func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
 	if stored.LockFile == nil && before.LockFile == nil {
 		calls.LockFile = nil
 	}
-	if stored.PackageContent == "" && before.PackageContent == "" {
+	if stored.PackageContent == "" { // as after a revert. The other members still have to be those of the package
 		calls.PackageContent = ""
 	}
 	if stored.ProvidersWithout == nil && before.ProvidersWithout == nil {
