@@ -64,6 +64,7 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	o.Record = g.record.inUse
 	o.Selections = c.Selections
 	o.Decisions = c.plan.Verifying
+	o.IsUnused = func(source, version string) bool { return c.plan.IsUnused(c.Mirror, module.Shown(source), version) }
 	o.RootFlags = catalog.RootFlags(c.plan)
 	o.DependencyLocks = slices.Clone(g.scope.dependencyLocks)
 	o.OnlyFollowsPins = len(o.DependencyLocks) == 0 &&

@@ -3,7 +3,7 @@ package verifier
 import "rules_tf_mirror/tools/internal/format/fact"
 
 // Rule: the mode Write trusts a version if all its facts equal those of HEAD. Builds trust those facts already. A source
-// that --upgrade names is still asked, and --refresh turns the rule off.
+// that --upgrade names is still asked about its versions in use, and --refresh turns the rule off.
 //
 // For example, HEAD has widget 1.0.0, and you add gadget. The run asks only about gadget, so it succeeds while widget's registry is down.
 
@@ -26,7 +26,8 @@ func (known factSets) unchangedVersions(job Job) map[fact.Key]bool {
 	}
 	unchanged := map[fact.Key]bool{}
 	for key := range known.committed {
-		unchanged[versionOf(key)] = !job.Decisions.IsNamed(sourceOf(key))
+		v := versionOf(key)
+		unchanged[v] = unchanged[v] || !job.Decisions.IsNamed(sourceOf(key)) || job.IsUnused != nil && job.IsUnused(v.Source, v.Version)
 	}
 	for _, key := range keysOfBoth(known.binding, known.committed) {
 		isPruned := known.binding[key] == nil && fact.ParseKey(key).Topic == fact.CallsTopic // no directory calls that subdirectory now

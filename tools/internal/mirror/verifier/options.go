@@ -38,6 +38,8 @@ type Options struct {
 	Mode    Mode
 	Base    string // --base: the Git revision whose facts are trusted; only for Check and CheckFull
 	Refresh bool   // --refresh: Write does not trust HEAD
+	// IsUnused reports whether a version is in the mirror only for a rollback or an open branch. It may be nil.
+	IsUnused func(source, version string) bool
 	// TrustsRecordedModules has the recorded packages of remote modules used without a download. Sync sets it.
 	TrustsRecordedModules bool
 
