@@ -66,6 +66,16 @@ func (c trial) isRefused(dir string, scripts ...string) {
 	}
 }
 
+func TestUnusedVersionDoesNotStopADirectoryWithoutAFile(t *testing.T) {
+	c := newTrial(t, "terraform")
+	c.lock(0, "--upgrade")
+	c.root("new", "demo", "~> 1.0", "subnet", "~> 1.0")
+	c.passes(c.runLocked("new", `copy=$(mktemp -d); trap 'rm -r "$copy"' EXIT; cp main.tf "$copy"
+		for dir in . "$copy"; do
+			cd "$dir"; terraform init; grep -F '"1.1.0"' .terraform.lock.hcl; grep -F '"1.1.0"' .terraform/modules/modules.json
+		done`))
+}
+
 func TestForgottenLockOfAProviderNamesOnlyTheLockTarget(t *testing.T) {
 	c := newTrial(t, "terraform")
 	const lockTarget, byHand = "run: bazel run //:providers_lock\n", "add this to the list"

@@ -48,11 +48,32 @@ func (r *Reader) IsCovered(dir string) bool {
 	return f.IsCovered || err != nil
 }
 
+// WithoutUnused returns those of some versions that a directory or a hand-written entry has. It returns all of them if none is in use, or
+// if there is no checkout to tell. dir may lie outside the checkout.
+func (r *Reader) WithoutUnused(dir, source string, versions []string) []string {
+	if r.NextLock == nil {
+		return versions
+	}
+	f, _ := r.forecasts(dir) // Ask reports the error
+	used := f.InUse.Of(source).Versions()
+	if !slices.ContainsFunc(versions, func(v string) bool { return slices.Contains(used, v) }) {
+		return versions
+	}
+	for _, e := range r.mirror.ModuleEntries { // a provider with a hand-written entry is never in question
+		for _, pkg := range r.mirror.Modules {
+			if e.IsListed && e.Source == source && pkg.Source == source && slices.Contains(pkg.Constraints, e.Constraint) {
+				used = append(used, pkg.Version)
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(versions), func(v string) bool { return !slices.Contains(used, v) })
+}
+
 // Question is about a requirement without a block.
 type Question struct {
 	Dir, Source string
 	Required    pin.Requirement                            // zero for a Git ref
-	Fitting     []string                                   // the allowed versions or commits in the mirror
+	Fitting     []string                                   // the allowed versions or commits in the mirror; see WithoutUnused
 	Find        func(*tfversions.Record) tfversions.Blocks // returns the requirement's block
 }
 
@@ -64,8 +85,9 @@ func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 			ErrUnrecorded, tfversions.FileName, r.show(q.Source), strings.Join(q.Fitting, ", "), reason)
 	}
 	advice := fmt.Sprintf("To select one, run: %s\n%s", hub.LockCommand(), AfterLocking())
+	isOnlyVersion := len(q.Fitting) == 1 && q.Required.Source != ""
 	switch {
-	case !r.canAsk(q.Dir) && r.IsFormer(): // a copy of a directory has had no file to take along
+	case !r.canAsk(q.Dir) && (isOnlyVersion || r.IsFormer()): // with the former format, a copy has had no file to take along
 		return "", q.Fitting, nil
 	case !r.canAsk(q.Dir):
 		return refuse("If this is a copy of a directory, or a Bazel target's input, include that file. If the original lacks the block, " +
@@ -78,7 +100,7 @@ func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 	case f.UnclearMove != nil:
 		return refuse(fmt.Sprintf("This directory may have been renamed. Run %s with one of the flags below.\n%v\n%s",
 			hub.LockCommand(), f.UnclearMove, AfterLocking()))
-	case len(found) > 0 && r.OnlyLocked:
+	case len(found) > 0 && r.OnlyLocked && !(isOnlyVersion && found[0].Version == q.Fitting[0]):
 		return refuse("with_mirror --locked refuses that. " + advice)
 	case len(found) > 0:
 		return found[0].Version, nil, nil

@@ -1,0 +1,45 @@
+package served_test
+
+import (
+	"errors"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+func TestOnlyVersionsInUseFitADirectoryWithoutABlock(t *testing.T) {
+	t.Parallel()
+	const widget, old, rolledBack = "registry.terraform.io/acme/widget", "1.0.0", "1.1.0"
+	for name, c := range map[string]struct {
+		inUse         []string
+		present, want string // want is empty for a refusal
+	}{
+		"one is in use":                {inUse: []string{old}, want: old},
+		"the directory has the other":  {inUse: []string{old}, present: rolledBack, want: old},
+		"both are in use":              {inUse: []string{old, rolledBack}},
+		"the directory has one of two": {inUse: []string{old, rolledBack}, present: rolledBack, want: rolledBack},
+	} {
+		place := locate.Place{Dir: t.TempDir(), Checkout: t.TempDir(), IsOutside: true}
+		l := served.For(place, stage.Mirror{MirrorJSON: "providers.json"}, provider.Terraform, nil)
+		l.Records.NextLock = func(string) (f records.Forecast, _ error) {
+			for _, version := range c.inUse {
+				f.InUse = append(f.InUse, recordstest.Provider(widget, version))
+			}
+			return f, nil
+		}
+		f, err := l.ExpectProvider(selection.Factors{
+			Required: pin.Requirement{Kind: pin.Provider, Source: widget}, Mirrored: []string{old, rolledBack}, Present: c.present,
+		})
+		got := selection.Select(f)
+		if errors.Is(err, records.ErrUnrecorded) != (c.want == "") || c.want != "" && (got.Version != c.want || f.IsGuess(got)) {
+			t.Errorf("%s: got %+v and %v, want %q", name, got, err, c.want)
+		}
+	}
+}
