@@ -96,15 +96,20 @@ func (w writer) attributes(b Block, ref, id string) {
 	case ref != "":
 		fmt.Fprintf(w, "%sref = %s # %s\n", w.indent, quote(ref), id)
 	}
-	if len(b.Calls) > 0 {
-		var calls []string
-		for _, call := range b.Calls {
-			calls = append(calls, quote(call))
-		}
-		fmt.Fprintf(w, "\n%scalls = [%s]\n", w.indent, strings.Join(calls, ", "))
-	}
+	w.sites("calls", b.Calls)
+	w.sites("local_calls", b.LocalCalls)
 	if mark := marks[b.State]; mark != "" {
 		fmt.Fprintf(w, "\n%s%s = true\n", w.indent, mark)
+	}
+}
+
+func (w writer) sites(name string, sites []string) {
+	var quoted []string
+	for _, site := range sites {
+		quoted = append(quoted, quote(site))
+	}
+	if len(quoted) > 0 {
+		fmt.Fprintf(w, "\n%s%s = [%s]\n", w.indent, name, strings.Join(quoted, ", "))
 	}
 }
 

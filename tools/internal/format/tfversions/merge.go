@@ -80,6 +80,7 @@ func mergeCalls(base, ours, theirs Blocks) (merged Blocks) {
 		}
 		if t.Source != "" {
 			o.State = min(o.State, t.State) // locking marks the block again if the merged code does not require it
+			o.LocalCalls = slices.Concat(o.LocalCalls, t.LocalCalls)
 			if t.Version != b.Version && t.Version != o.Version {
 				o.Rival = t.Version
 			}

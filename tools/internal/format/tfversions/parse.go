@@ -168,8 +168,9 @@ func (p *parser) block(block *hclsyntax.Block) Block {
 		}
 		b.Version, b.Calls = p.version(body), p.texts(body, "calls")
 	default:
-		p.allowOnly(body, "ref", "commit", "calls", marks[Removed])
+		p.allowOnly(body, "ref", "commit", "calls", "local_calls", marks[Removed])
 		b.Source, b.Version, b.Calls = joinRef(b.Source, p.text(body, "ref")), p.text(body, "commit"), p.texts(body, "calls")
+		b.LocalCalls = p.texts(body, "local_calls")
 		if body.Attributes["commit"] != nil && !fact.IsFullCommit(b.Version) {
 			p.fail(rangeOf(body, "commit"), "expected a full commit ID")
 		}

@@ -65,14 +65,18 @@ type Block struct {
 	Source string // with its host and without a subdirectory. That of a Git repository has its ref, but never a locked_commit
 	// Version is the commit if the source is a Git ref that may move. Any other module outside registries has none.
 	Version string
-	// Calls are the sites of its calls, as in config.RemoteCall; see Normal. A removed Git ref has the directory's local calls instead,
-	// because one of those may have taken its place.
-	Calls []string
-	State State
+	Calls   []string // the sites of its calls, as in config.RemoteCall; see Normal
+	// LocalCalls are the sites of the directory's local calls, if the source is a Git ref that may move. Any of them may be a working copy
+	// of that ref, whose changes are applied before they are merged.
+	LocalCalls []string
+	State      State
 
 	// Rival is never stored. If both sides of a conflict have changed the version, it is the other side's.
 	Rival string
 }
+
+// SourceSite stands in Block.LocalCalls for the source of a unit, which has no site.
+const SourceSite = "source"
 
 // Blocks are those of one record, or of one part of it.
 type Blocks []Block
@@ -194,16 +198,18 @@ func (all Blocks) Versions() (versions []string) {
 }
 
 // Normal returns the blocks as they are stored: sorted, once for each version, and with calls only where they tell versions apart.
-// The refs of one Git repository count as its versions, but they name their calls only if one of them may move.
+// The refs of one Git repository count as its versions, but they name their calls only if one of them may move. A local call
+// counts as a further ref.
 func (all Blocks) Normal() (normal Blocks) {
 	count, hasVersion := map[string]int{}, map[string]bool{}
 	for _, b := range slices.SortedStableFunc(slices.Values(all), compareBlocks) {
 		if last := len(normal) - 1; last >= 0 && compareBlocks(normal[last], b) == 0 {
 			normal[last].Calls = append(normal[last].Calls, b.Calls...)
+			normal[last].LocalCalls = append(normal[last].LocalCalls, b.LocalCalls...)
 			normal[last].State = min(normal[last].State, b.State)
 			continue
 		}
-		b.Calls = slices.Clone(b.Calls)
+		b.Calls, b.LocalCalls = slices.Clone(b.Calls), slices.Clone(b.LocalCalls)
 		normal = append(normal, b)
 	}
 	counts := func(b Block) bool { return b.IsCurrent() || fact.IsRegistryModule(b.Source) }
@@ -212,7 +218,9 @@ func (all Blocks) Normal() (normal Blocks) {
 		hasVersion[b.Repository()] = hasVersion[b.Repository()] || b.Version != ""
 	}
 	for i, b := range normal {
-		if normal[i].Calls = nil; count[b.Repository()] > 1 && hasVersion[b.Repository()] || !counts(b) {
+		normal[i].LocalCalls = slices.Compact(slices.Sorted(slices.Values(b.LocalCalls)))
+		hasOther := count[b.Repository()] > 1 && hasVersion[b.Repository()] || len(b.LocalCalls) > 0
+		if normal[i].Calls = nil; hasOther && counts(b) {
 			normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls)))
 		}
 	}
@@ -228,7 +236,8 @@ func (b Block) Repository() string {
 // Equal reports whether two lists have the same blocks in the same order.
 func (all Blocks) Equal(other Blocks) bool {
 	return slices.EqualFunc(all, other, func(a, b Block) bool {
-		return a.Source == b.Source && a.Version == b.Version && a.State == b.State && slices.Equal(a.Calls, b.Calls)
+		hasSameCalls := slices.Equal(a.Calls, b.Calls) && slices.Equal(a.LocalCalls, b.LocalCalls)
+		return a.Source == b.Source && a.Version == b.Version && a.State == b.State && hasSameCalls
 	})
 }
 

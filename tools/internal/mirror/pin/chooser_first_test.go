@@ -167,6 +167,13 @@ func TestFirstCommits(t *testing.T) {
 			r.root("dev", "../library; "+mainBranch)
 			gets(r, "dev tried")
 		},
+		"its removed block, although a local module has been renamed": func(r *repository) {
+			r.library("library", "")
+			r.root("dev", "old=../library")
+			r.lock("")
+			r.root("dev", "renamed=../library; a="+mainBranch)
+			gets(r, "dev tried")
+		},
 		"the commit that a copied directory brings": func(r *repository) {
 			r.copy("dev", "new")
 			gets(r, "new tried; dev tried")

@@ -157,11 +157,19 @@ func (w *recordWriter) chosen(c *Consumer) (blocks tfversions.Blocks) {
 	}
 	for _, call := range c.resolvedCalls() {
 		if name := call.Found.Package; call.Found.Version == "" {
-			source := module.WithoutCommit(name)
-			blocks = append(blocks, tfversions.Block{Kind: Module, Source: source, Version: w.commits[name], Calls: only(call.Site)})
+			b := tfversions.Block{Kind: Module, Source: module.WithoutCommit(name), Version: w.commits[name], Calls: only(call.Site)}
+			blocks = append(blocks, w.withLocalCalls(b))
 		}
 	}
 	return blocks
+}
+
+// withLocalCalls records what State.losesLocalCopy needs. A shared module has applied nothing.
+func (w *recordWriter) withLocalCalls(b tfversions.Block) tfversions.Block {
+	if b.Version != "" && !hasVersions(b.Source) && len(w.consumers) > 0 && !slices.ContainsFunc(w.consumers, (*Consumer).FollowsCallers) {
+		b.LocalCalls = w.consumers[0].localSites()
+	}
+	return b
 }
 
 // withLeftovers adds the former blocks that nothing has replaced. They stay as they are while a part of the directory is unknown.
@@ -180,10 +188,8 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
 			all = append(all, b)
 		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
-			if b.State, b.Rival = tfversions.Removed, ""; !hasVersions(b.Source) && len(w.consumers) > 0 {
-				b.Calls = w.consumers[0].localSites() // see State.losesLocalCopy
-			}
-			all = append(all, b)
+			b.State, b.Rival = tfversions.Removed, ""
+			all = append(all, w.withLocalCalls(b))
 		}
 	}
 	return all.Normal()

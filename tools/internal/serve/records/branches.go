@@ -150,7 +150,13 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 // hand-written entry until then. That is slow to ask, so the record is looked at first.
 func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
-	omitsCall := func(b tfversions.Block) bool { return len(b.Calls) > 0 && !b.Names(c.Site) }
+	gainsCall := func(b tfversions.Block) bool {
+		isOtherRef := func(other tfversions.Block) bool {
+			return other.Repository() == b.Repository() && other.Source != b.Source
+		}
+		wasLocal := !c.IsTemplate && slices.Contains(b.LocalCalls, cmp.Or(c.Site, tfversions.SourceSite))
+		return wasLocal || len(b.Calls) > 0 && !b.Names(c.Site) && slices.ContainsFunc(record.Blocks, isOtherRef)
+	}
 	isLeft := func(b tfversions.Block) bool {
 		isCalled := slices.ContainsFunc(calls, func(other Call) bool { return other.Source.Package == b.Source })
 		return b.Kind == fact.OfModule && b.IsCurrent() && !isCalled
@@ -158,7 +164,7 @@ func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	var mayHaveSwitched bool
 	switch {
 	case r.IsRecorded(c):
-		mayHaveSwitched = slices.ContainsFunc(c.blocksIn(record), omitsCall)
+		mayHaveSwitched = slices.ContainsFunc(c.blocksIn(record), gainsCall)
 	case r.mirror.IsOnlyGathered(c.Source.Package, ""):
 		mayHaveSwitched = c.IsTemplate
 	default:

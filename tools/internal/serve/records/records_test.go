@@ -104,6 +104,9 @@ func TestOnlyCommitOfOthersServesOnlyTests(t *testing.T) {
 func TestSwitchToABranchStopsOnlyAPlanWithAnOlderCommit(t *testing.T) {
 	usesNet, hasOtherCall := recordOf(recordstest.Module(net, "1.0.0")), onBranch(plain)
 	hasOtherCall.Blocks[0].Calls = []string{"module.other"}
+	hadLocalSource := onBranch(plain)
+	hadLocalSource.Blocks[0].LocalCalls = []string{tfversions.SourceSite}
+	hasOtherCall.Blocks = append(hasOtherCall.Blocks, recordstest.Module(strings.Replace(branch, "main", "v1.0.0", 1), ""))
 	switched := &records.Forecast{IsCovered: true, NeedsTip: []string{branch}}
 	for name, c := range map[string]struct {
 		own                       *tfversions.Record
@@ -112,6 +115,7 @@ func TestSwitchToABranchStopsOnlyAPlanWithAnOlderCommit(t *testing.T) {
 		isRefused, warns          bool
 	}{
 		"to the branch of another call": {own: hasOtherCall, next: switched, isRefused: true},
+		"from a local copy":             {own: hadLocalSource, next: switched, isRefused: true},
 		"to a hand-written entry":       {own: usesNet, next: switched, isHandWritten: true, isRefused: true},
 		"of a template":                 {own: usesNet, next: switched, isTemplate: true, isRefused: true},
 		"to the tip":                    {own: usesNet, next: switched},
