@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/records"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 )
 
@@ -140,4 +142,16 @@ func TestFrozenHeldCopy(t *testing.T) {
 			}
 		})
 	}
+}
+
+// What generation 20 leaves beside that copy after an unlocked run of ref=feature. Do not edit or regenerate it.
+const frozenTriedFile, frozenTried = ".tfmirror-" + frozenCopy + ".tried", "QwSmSm37w5J9VHalThZV97gJovs"
+
+func TestFrozenTriedRef(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	push := b.lockMain(registry.Files{"net/main.tf": gives("locked")}, map[string]string{"app": ""})
+	push(registry.Files{"net/main.tf": gives("tried")})
+	b.write(filepath.Join(b.path("app/.terragrunt-cache"), locate.Hash(b.path("app")), frozenTriedFile), frozenTried)
+	b.shows(b.sh(1, "cd app; terragrunt plan"), records.ErrBehindTrial.Error())
 }
