@@ -118,8 +118,8 @@ func checkRecordCommand(p *project) {
 	p.write("MODULE.bazel.lock", locked)
 }
 
-// checkUpgradeJob upgrades one provider, and runs the workflow on main with the earlier cache. The job downloads only the new package,
-// and drops only the old one.
+// checkUpgradeJob upgrades and prunes one provider, and runs the workflow on main with the earlier cache. The job downloads only the new
+// package, and drops only the old one.
 func checkUpgradeJob(p *project, modules *bazelregistry.Registry, steps []string) (job *project) {
 	const demo = terraformHost + "/acme/demo"
 	checksum := func(version string) string {
@@ -129,6 +129,7 @@ func checkUpgradeJob(p *project, modules *bazelregistry.Registry, steps []string
 	release := p.reg.Host(terraformHost).Provider("acme/demo").Version("1.2.0", defaultPlatforms).Protocols("6.0")
 	release.Zip(hostPlatform()).Files(registry.File{Name: release.ExecutableName(), Mode: 0o755, Path: testtools.Provider(p.t)})
 	p.lock(0, nil, "--upgrade=acme/demo")
+	p.lock(0, nil, "--prune") // the replaced version
 	p.must(p.ws.Commit(p.t.Context()))
 	p.shutdown()
 
