@@ -152,7 +152,7 @@ func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
 	gainsCall := func(b tfversions.Block) bool {
 		isOtherRef := func(other tfversions.Block) bool {
-			return other.Repository() == b.Repository() && other.Source != b.Source
+			return other.IsCurrent() && other.Repository() == b.Repository() && other.Source != b.Source
 		}
 		wasLocal := !c.IsTemplate && slices.Contains(b.LocalCalls, cmp.Or(c.Site, tfversions.SourceSite))
 		return wasLocal || len(b.Calls) > 0 && !b.Names(c.Site) && slices.ContainsFunc(record.Blocks, isOtherRef)

@@ -2,9 +2,12 @@ package served_test
 
 import (
 	"errors"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/records"
@@ -41,5 +44,26 @@ func TestOnlyVersionsInUseFitADirectoryWithoutABlock(t *testing.T) {
 		if errors.Is(err, records.ErrUnrecorded) != (c.want == "") || c.want != "" && (got.Version != c.want || f.IsGuess(got)) {
 			t.Errorf("%s: got %+v and %v, want %q", name, got, err, c.want)
 		}
+	}
+}
+
+func TestUnusedVersionServesADirectoryWhoseFirstLockWouldKeepIt(t *testing.T) {
+	t.Parallel()
+	const widget, unused, upgraded = "registry.terraform.io/acme/widget", "1.0.0", "1.1.0"
+	top := t.TempDir()
+	place := locate.Place{Dir: filepath.Join(top, "new"), Checkout: top, Name: "new"}
+	l := served.For(place, stage.Mirror{MirrorJSON: "providers.json"}, provider.Terraform, nil)
+	l.Records.NextLock = func(string) (records.Forecast, error) {
+		return records.Forecast{
+			IsCovered: true,
+			Record:    &tfversions.Record{Blocks: tfversions.Blocks{recordstest.Provider(widget, unused)}},
+			InUse:     tfversions.Blocks{recordstest.Provider(widget, upgraded)},
+		}, nil
+	}
+	f, err := l.ExpectProvider(selection.Factors{
+		Required: pin.Requirement{Kind: pin.Provider, Source: widget}, Mirrored: []string{unused, upgraded}, Present: unused,
+	})
+	if got := selection.Select(f); err != nil || got.Version != unused || !slices.Contains(f.Mirrored, unused) {
+		t.Errorf("got %+v among %v, and %v, want %s", got, f.Mirrored, err, unused)
 	}
 }
