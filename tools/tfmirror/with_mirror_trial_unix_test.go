@@ -109,14 +109,15 @@ func (c trial) publishNetWithGadget() {
 }
 
 // The lock target would not add these providers, although it knows the directory.
-func TestInitAdvisesListingAProviderThatOnlyAStateOrAnUnlockedModuleNeeds(t *testing.T) {
+func TestAdviceForAProviderThatOnlyAStateOrAnUnlockedModuleNeeds(t *testing.T) {
 	c := newTrial(t, "terraform")
 	advice := map[string]int{"the mirror lacks": 1, "To update providers.json, run": 1, "add this to the list": 1}
 
 	c.write("dev/terraform.tfstate", fmt.Sprintf(`{"version": 4, "resources": [
 		{"mode": "managed", "type": "gadget_pet", "name": "old", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}
 	]}`, sourceNamed("gadget")))
-	c.expectMentions(c.runLocked("dev", "terraform init").output, map[string]int{"add this to the list": 1, "To update providers.json": 0})
+	c.expectMentions(c.runLocked("dev", "terraform init").output,
+		map[string]int{"kept_for_state": 1, "add this to the list": 0, "To update providers.json": 0})
 
 	c.publishNetWithGadget()
 	c.write("prod/generated.tf", moduletest.Call("net", sourceNamed("net"), "9.0.0")) // Git ignores that file
@@ -130,10 +131,11 @@ func TestAdviceForAProviderThatOnlyTheStateNeedsEndsInAPlan(t *testing.T) {
 	]}`, sourceNamed("other")))
 	_, advice, _ := strings.Cut(c.runLocked("dev", "terraform init").output, "the mirror lacks")
 	steps := strings.Split(advice, "\n")[1:]
-	if len(steps) < 3 || !strings.HasSuffix(steps[2], "bazel run //:providers_lock") {
-		t.Fatalf("want an entry for the list, and then the lock target:\n%s", advice)
+	if len(steps) < 6 || !strings.HasSuffix(steps[5], "bazel run //:providers_lock") {
+		t.Fatalf("want a block, and then the lock target:\n%s", advice)
 	}
-	c.write("providers.json", strings.Replace(c.read("providers.json"), "[", "["+steps[1]+",", 1))
+	block := strings.Replace(strings.Join(steps[1:5], "\n"), "VERSION", "1.0.0", 1) // no file and no commit has had that provider
+	c.write("dev/locked.tfversions", c.read("dev/locked.tfversions")+block+"\n")
 	c.lock(0)
 	c.lock(0, "--check", "--base=HEAD")
 	c.passes(c.runLocked("dev", "terraform init; terraform plan"))
