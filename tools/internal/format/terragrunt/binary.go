@@ -1,13 +1,18 @@
 package terragrunt
 
 import (
+	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
-// Binary is the terraform_binary of a unit. Text is the last part of that path.
+// Binary is the terraform_binary of a unit. Text is the last part of that path, or all of it for a script of the checkout.
 type Binary struct {
 	Value
 	IsOther     bool // it is set, and may name another program than the tool
@@ -16,12 +21,12 @@ type Binary struct {
 
 // OtherBinary is BinaryIn for the unit in an absolute directory.
 func (e *Evaluator) OtherBinary(dir string, tool provider.Tool) (_ Value, isOther bool) {
-	b := e.BinaryIn(e.unitFile(dir), tool)
+	b := e.BinaryIn(e.unitFile(dir), e.top, tool)
 	return b.Value, b.IsOther
 }
 
 // BinaryIn evaluates the unit in an absolute file. No such value is locked, so get_env returns what LookupEnv has, or else its default.
-func (e *Evaluator) BinaryIn(file string, tool provider.Tool) (b Binary) {
+func (e *Evaluator) BinaryIn(file, checkout string, tool provider.Tool) (b Binary) {
 	if e.env = processEnv; e.LookupEnv == nil {
 		e.env = defaultEnv
 	}
@@ -42,12 +47,31 @@ func (e *Evaluator) BinaryIn(file string, tool provider.Tool) (b Binary) {
 			b.Value, b.IsOther = v, programName(f.outline()) != string(tool)
 			return b
 		case v.Text != "": // an empty one overrides nothing
-			v.Text = programName(v.Text)
+			if !isOwnScript(v.Text, filepath.Dir(file), checkout) {
+				v.Text = programName(v.Text)
+			}
 			b.Value, b.IsOther = v, v.Text != string(tool)
 			return b
 		}
 	}
 	return b
+}
+
+// isOwnScript reports whether a path leads from a unit's directory to a script in the checkout, other than a short command. Even if it has
+// the tool's name, it may set variables or select the account.
+func isOwnScript(program, dir, checkout string) bool {
+	path := fsutil.RealPath(fsutil.Absolute(dir, program))
+	if filepath.Base(program) == program || !fsutil.IsWithin(fsutil.RealPath(checkout), path) || shortcommand.Is(path) {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	start := make([]byte, len("#!"))
+	_, err = io.ReadFull(file, start)
+	return err == nil && string(start) == "#!"
 }
 
 func programName(path string) string {

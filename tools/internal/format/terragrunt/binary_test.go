@@ -1,6 +1,7 @@
 package terragrunt
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -38,6 +39,30 @@ func TestOtherBinary(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: got %q, want %q", unit, got, want)
+		}
+	}
+}
+
+func TestOwnScriptIsAnotherBinaryWhateverItsName(t *testing.T) {
+	const script = "#!/bin/sh\n"
+	outside := filepath.Join(t.TempDir(), "terraform") // such as a version manager's shim
+	if err := os.WriteFile(outside, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for program, want := range map[string]bool{
+		"${get_terragrunt_dir()}/../scripts/terraform": true,
+		"./terraform":                       true,
+		"terraform":                         false,
+		"../downloads/terraform":            false,
+		"../.rules_tf_mirror/bin/terraform": false,
+		filepath.ToSlash(outside):           false,
+	} {
+		e, top := evaluatorOf(t, map[string]string{
+			"a/terragrunt.hcl": `terraform_binary = "` + program + `"`, "a/terraform": script, "scripts/terraform": script,
+			"downloads/terraform": "\x7fELF", ".rules_tf_mirror/bin/terraform": script,
+		}, nil)
+		if _, got := e.OtherBinary(filepath.Join(top, "a"), provider.Terraform); got != want {
+			t.Errorf("%s: got %t, want %t", program, got, want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, w
 	}
 	warnings = append(warnings, unreadFileWarnings(g, needs, versions)...)
 	if places := refusedBinaries(g); len(places) > 0 {
-		warnings = append(warnings, fmt.Sprintf("with_mirror refuses to run a Terragrunt unit unless its terraform_binary names %s: %s.\n"+
+		warnings = append(warnings, fmt.Sprintf("with_mirror refuses to run a Terragrunt unit unless its terraform_binary names %s itself: %s.\n"+
 			"  Remove that attribute, or pass Terragrunt --tf-path. To choose Terraform or OpenTofu, set use_tofu of tf.download",
 			tool, abridged(places)))
 	}

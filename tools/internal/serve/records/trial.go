@@ -123,7 +123,7 @@ func (r *Reader) CheckTrials(ctx context.Context, file string, calls []Call) err
 			upgrade = append(upgrade, shell.Word("--root=/"+path.Join("/", c.Dir)))
 		}
 		return fmt.Errorf("%w: %s (%.12s). A plan could destroy what that code has created.\n"+
-			"To take the latest commit of the branch, which has a merged trial, run: %s\nTo drop the trial instead, run: %s",
+			"To take the latest commit of the branch, which may have the merged trial, run: %s\nTo drop the trial instead, run: %s",
 			ErrBehindTrial, module.Shown(branch), trials[branch], hub.LockCommand(upgrade...), shell.Words("rm", file))
 	}
 	return nil

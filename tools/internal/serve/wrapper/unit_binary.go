@@ -49,7 +49,7 @@ func checkUnitBinary(c command, place locate.Place) error {
 		}
 		return "", false
 	}
-	binary := evaluator.BinaryIn(file, c.Tool)
+	binary := evaluator.BinaryIn(file, place.Checkout, c.Tool)
 	if !binary.IsOther && !(binary.MayBeHidden && ignoresFiles(c.Tool, place.Dir)) {
 		return nil
 	}
@@ -83,7 +83,7 @@ func checkUnitBinary(c command, place locate.Place) error {
 		return fmt.Errorf("%w: %s may name another program than %s, and cannot be evaluated without Terragrunt.\n"+
 			"To run the locked %[3]s, remove the attribute, or %s%[3]s", ErrOtherBinary, at, c.Tool, choose)
 	}
-	return fmt.Errorf("%w: %s names another program than %s.\nTo keep a script that starts the %[3]s on PATH, %sSCRIPT. "+
+	return fmt.Errorf("%w: %s names a script, or another program than %s.\nTo keep a script that starts the %[3]s on PATH, %sSCRIPT. "+
 		"To run the locked %[3]s itself, remove the attribute", ErrOtherBinary, at, c.Tool, choose)
 }
 
