@@ -43,10 +43,11 @@ func TestDeletionBesideANewDirectoryIsNoRename(t *testing.T) {
 	w := newBranchTeam(t, "ahead", "dev")
 	w.upgradeTo("tried", "ahead", "dev")
 	w.commit()
+	w.advance("tip")
 	w.callRef("new", "main")
 	w.remove("dev")
 	w.lock(0)
-	w.expectCommits("ahead:tried new:old prod:old")
+	w.expectCommits("ahead:tried new:tip prod:old")
 }
 
 func TestRenameKeepsARollback(t *testing.T) {
@@ -61,6 +62,32 @@ func TestRenameKeepsARollback(t *testing.T) {
 			w.lock(0, "--check")
 			w.expectOnlyVersion("live", "widget", "1.0.5")
 			w.expectUnmovedBystanders()
+		})
+	}
+}
+
+// Git takes the new file for the deleted one, and a squash does not record which side has added it.
+func TestAddedDirectoryGetsNoUpgradeOfADeletedOne(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"rebase", "merge", "squash"} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.root("old", "widget", "~> 1.0")
+			w.root("prod", "widget", "~> 1.0")
+			w.lock(0)
+			w.commit()
+			w.publish("widget", "1.1.0")
+			w.diverge(func() { w.upgrade("widget", "--root=//old") }, func() {
+				w.root("new", "widget", ">= 1.0")
+				w.lock(0)
+				w.git("rm", "-r", "old")
+				w.lock(0)
+			})
+			combinations[name](w)
+			w.expectMentions(w.read("new/locked.tfversions"), map[string]int{"<<<<<<<": 1})
+			w.lock(0)
+			w.expect("new", "widget:1.0.0")
+			w.expect("prod", "widget:1.0.0")
 		})
 	}
 }

@@ -111,6 +111,8 @@ func (h *upgradeHistory) crossWithNewDirectory() {
 	want := h.versionsByName(nil)
 	maps.DeleteFunc(want, func(key, _ string) bool { return !strings.HasPrefix(key, added+" ") })
 	addsNoPackage := h.git("diff", "main", "--", "providers.json") == ""
+	// The file of a module that gets its first caller becomes a section. Git may take the caller's new file for a rename of it.
+	movesModule := h.git("diff", "--no-renames", "--diff-filter=D", "main", "--", "modules/app/"+tfversions.FileName) != ""
 
 	h.Log("--- upgrade")
 	h.git("checkout", "-B", "upgrade", "main")
@@ -126,7 +128,7 @@ func (h *upgradeHistory) crossWithNewDirectory() {
 	h.git("checkout", "-B", "topic")
 	if _, err := h.tryGit(append(command, sides[1-first])...); err != nil {
 		conflicts := h.git("diff", "--name-only", "--diff-filter=U")
-		if addsNoPackage || strings.Contains(conflicts, tfversions.FileName) {
+		if !movesModule && (addsNoPackage || strings.Contains(conflicts, tfversions.FileName)) {
 			h.Fatalf("conflict in %q", conflicts)
 		}
 		h.take(h.pick([]string{"--ours", "--theirs"}), bazelLock)

@@ -135,7 +135,8 @@ func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFi
 func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byte) (tfversions.File, error) {
 	conflict := git.FindConflict(text)
 	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}
-	if repo, _, _ := git.Find(co.Lock.Lockfile); repo != nil {
+	repo, lockfileInRepo, _ := git.Find(co.Lock.Lockfile)
+	if repo != nil {
 		c := conflictedLock{co, repo.WorkTree(co.dir), name}
 		texts[0], _ = c.read(ctx, ":1")
 		ours, hasOurs := c.read(ctx, ":2")
@@ -151,35 +152,15 @@ func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byt
 		return nil, fmt.Errorf("%s:%d: %w; keep the versions that you want, and run this command again",
 			name, conflict.Line, tfversions.ErrConflict)
 	}
+	// If one side has added this file and deleted another, Git takes the two for a rename, and brings in the other side's changes of the
+	// deleted one. A squash or a cherry-pick leaves no record of the sides' commits, so only the markers tell which side has the file.
 	if ours["."] != nil && theirs["."] != nil && ours["."].ID != theirs["."].ID {
-		if text := onlySideWith(ctx, co, name); text != nil {
-			return tfversions.Parse(name, text, co.Lock.Request.Tool)
+		switch isOurs, isTheirs := conflict.IsFrom(path.Join(path.Dir(lockfileInRepo), name)); {
+		case isOurs && !isTheirs:
+			return ours, nil
+		case isTheirs && !isOurs:
+			return theirs, nil
 		}
 	}
 	return tfversions.Merge(base, ours, theirs), nil
-}
-
-// onlySideWith returns the text of a file that only one side of the merge has, or nil. If that side has also deleted a directory, Git takes
-// the two for a rename, and brings in the other side's changes of the deleted one.
-func onlySideWith(ctx context.Context, co checkout, name string) []byte {
-	repo, _, _ := git.Find(co.Lock.Lockfile)
-	if repo == nil {
-		return nil
-	}
-	m, _ := repo.Offline().Merge(ctx, name, co.mirror.name) // without the sides, the markers decide
-	if m == nil {
-		return nil
-	}
-	var texts [][]byte
-	for _, commit := range []string{m.Ours, m.Theirs} {
-		side, _ := git.At(co.dir, commit)
-		side.IsOffline = true
-		if text, err := side.Read(ctx, name); err == nil {
-			texts = append(texts, text)
-		}
-	}
-	if len(texts) != 1 {
-		return nil
-	}
-	return texts[0]
 }

@@ -3,6 +3,7 @@ package git
 import (
 	"bytes"
 	"cmp"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
@@ -14,6 +15,14 @@ const Unresolved = "unresolved merge conflict; resolve it, and run this command 
 type Conflict struct {
 	Line         int    // of the first marker
 	Ours, Theirs []byte // the whole file, with that side of each conflict
+
+	labels map[byte]string // by marker
+}
+
+// IsFrom reports for each side whether its marker names a path, which is relative to the top of the repository. Git names the paths only
+// if it has taken the file for a renamed one.
+func (c *Conflict) IsFrom(path string) (ours, theirs bool) {
+	return strings.HasSuffix(c.labels['<'], ":"+path), strings.HasSuffix(c.labels['>'], ":"+path)
 }
 
 var marker = lazyregexp.New(`^(<{7,}|\|{7,}|={7,}|>{7,})(\s|$)`)
@@ -21,13 +30,14 @@ var marker = lazyregexp.New(`^(<{7,}|\|{7,}|={7,}|>{7,})(\s|$)`)
 // FindConflict splits a text at its conflict markers, in any conflict style. It is nil if there is no complete conflict.
 func FindConflict(text []byte) *Conflict {
 	const outside, ours, theirs = '>', '<', '=' // each section is named after the marker that begins it
-	var c Conflict
+	c := Conflict{labels: map[byte]string{}}
 	section := byte(outside)
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++
 		if marker.Match(line) && (section != outside || line[0] == ours) {
 			section = line[0]
+			c.labels[section] = string(bytes.TrimSpace(line))
 			c.Line = cmp.Or(c.Line, number)
 			continue
 		}
