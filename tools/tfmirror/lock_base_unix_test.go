@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tests/harness/testtools"
@@ -37,6 +38,8 @@ func TestCopyOfTheBaseRunsNoFilterOrHook(t *testing.T) {
 	w, home := newPatternTeam(t), t.TempDir()
 	w.write(".gitattributes", "secret filter=crypt\n")
 	w.write("secret", "encrypted")
+	past := time.Now().Add(-time.Hour) // Git filters the checkout's own file again if it is as new as the index
+	w.must(os.Chtimes(w.path("secret"), past, past))
 	w.promoteProd()
 	for _, name := range []string{"smudge", "clean", "post-index-change", "post-checkout", "reference-transaction"} {
 		w.must(os.WriteFile(filepath.Join(home, name), []byte("#!/bin/sh\necho $0 >>\"$HOME/log\"\n"), 0o755))
