@@ -85,7 +85,7 @@ func TestModuleRequests(t *testing.T) {
 	}
 }
 
-// Sync sends no request for modules that are locked, whatever else changes.
+// Sync sends no request for modules that are locked, whatever else changes. Only a new call of a branch asks for its tip.
 func TestSyncRequests(t *testing.T) {
 	t.Parallel()
 	testtools.Long(t)
@@ -123,8 +123,11 @@ func TestSyncRequests(t *testing.T) {
 	if n := addRoot("first", calls...); n < locked {
 		t.Fatalf("locking %d modules took %d requests", locked, n)
 	}
-	if n := addRoot("second", calls[:4]...); n != 0 {
+	if n := addRoot("second", calls[2:6]...); n != 0 {
 		t.Errorf("a root with locked modules took %d requests: %v", n, j.reg.Counts())
+	}
+	if n := addRoot("on_branch", calls[1]); n != 2 {
+		t.Errorf("asking for the tip of one branch took %d requests: %v", n, j.reg.Counts())
 	}
 	if n := addRoot("third", call(locked)); n != 1 {
 		t.Errorf("a root with one new archive took %d requests: %v", n, j.reg.Counts())
