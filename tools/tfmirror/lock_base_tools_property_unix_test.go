@@ -162,11 +162,19 @@ func (h *releaseHistory) review() {
 		} else if len(reported) > 0 {
 			h.Errorf("reported with one release, or by a failed check: %v", reported)
 		}
-		if !passes && !slices.ContainsFunc(slices.Collect(maps.Values(after)), releaseRun.isTroubled) {
+		if !passes && !h.topNamesOtherMinor() && !slices.ContainsFunc(slices.Collect(maps.Values(after)), releaseRun.isTroubled) {
 			h.Errorf("the check has failed, but with_mirror neither stops nor warns anywhere: %+v", after)
 		}
 		before, hadSeveral = after, hasSeveral
 	}
+}
+
+// topNamesOtherMinor reports whether the version file at the top contradicts tf.download. That fails only locking and the check, because
+// version replaces that file in a run.
+func (h *releaseHistory) topNamesOtherMinor() bool {
+	minor := regexp.MustCompile(`\d+\.\d+`)
+	named := minor.FindString(h.c.read(h.versionFile))
+	return named != "" && named != minor.FindString(h.declared[0])
 }
 
 func (h *releaseHistory) judge(dir string, reported resolution.Change, before, after releaseRun) {
