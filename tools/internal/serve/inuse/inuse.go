@@ -30,7 +30,7 @@ var patience = 10 * time.Second
 // Guard stands for some files that are replaced together. The zero value stands for none.
 type Guard struct {
 	Dir  string // has the lock of an apply
-	Turn string // has fsutil.LockDir during a replacement. It must differ from Dir, because the two kinds of lock collide on macOS
+	Turn string // if set, has fsutil.LockDir during a replacement. It must differ from Dir, because the two kinds of lock collide on macOS
 }
 
 // Hold makes Check fail for the guards, and keeps Bazel from deleting the repositories that have the programs. That lasts until release is
@@ -41,10 +41,13 @@ func Hold(ctx context.Context, guards []Guard, programs []string) (release func(
 		if g == (Guard{}) {
 			continue
 		}
+		dirs = append(dirs, g.Dir)
+		if g.Turn == "" {
+			continue
+		}
 		if endTurn, err := fsutil.LockDir(ctx, g.Turn, func() {}); err == nil {
 			defer endTurn()
 		}
-		dirs = append(dirs, g.Dir)
 	}
 	for _, program := range programs {
 		if lock := cacheLockOf(program); lock != "" && !slices.Contains(cacheLocks, lock) {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/inuse"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -41,8 +43,38 @@ func unusedFor(dir string) time.Duration {
 	return time.Since(last)
 }
 
-// evict deletes what nobody has used for keepFor, except the needed entries. A command takes an entry's lock before it uses such an
-// entry, so it either marks the entry first, or unpacks it again. What cannot be deleted stays.
+// Keep marks the entry that has a file, and returns the guard that keeps it for as long as an apply runs. For any other file, that is the
+// zero value. Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command.
+//
+// The guard needs no turn: after the mark, no eviction can be under way.
+func Keep(ctx context.Context, file string) inuse.Guard {
+	e, isInStore := entryOf(file)
+	if !isInStore {
+		return inuse.Guard{}
+	}
+	if unusedFor(e.dir) >= markEvery {
+		lock := e.newLock()
+		defer lock.Close()
+		if isHeld, _ := lock.TryLockContext(ctx, lockPollInterval); isHeld && fsutil.Exists(e.dir) {
+			e.mark()
+		}
+	}
+	return inuse.Guard{Dir: e.dir}
+}
+
+// entryOf finds no entry of an exported store, which has no locks.
+func entryOf(file string) (_ entry, isInStore bool) {
+	for path := fsutil.RealPath(file); path != filepath.Dir(path); path = filepath.Dir(path) {
+		dir := filepath.Dir(path)
+		if filepath.Base(path) == filesName && provider.IsSHA256(filepath.Base(dir)) && fsutil.Exists(dir+lockSuffix) {
+			return entry{dir: dir}, true
+		}
+	}
+	return entry{}, false
+}
+
+// evict deletes what nobody has used for keepFor, except the needed entries and those of a running apply. A command takes an entry's lock
+// before it uses such an entry, so it either marks the entry first, or unpacks it again. What cannot be deleted stays.
 func (s *Store) evict(needed []entry) {
 	found, _ := os.ReadDir(s.Dir)
 	for _, each := range found {
@@ -55,7 +87,7 @@ func (s *Store) evict(needed []entry) {
 			continue
 		}
 		lock := owner.newLock()
-		if isHeld, _ := lock.TryLock(); isHeld && unusedFor(dir) >= keepFor {
+		if isHeld, _ := lock.TryLock(); isHeld && unusedFor(dir) >= keepFor && inuse.Check(dir) == nil {
 			_ = os.RemoveAll(dir)
 			_ = os.Remove(markBeside(dir))
 		}

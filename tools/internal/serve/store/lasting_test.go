@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -152,6 +153,26 @@ func TestEviction(t *testing.T) {
 	}
 	if fsutil.Exists(killed) || !fsutil.Exists(running) || !fsutil.Exists(users) {
 		t.Errorf("want only %s deleted, but neither %s nor %s", killed, running, users)
+	}
+}
+
+// A mark also reaches the commands that cannot see an apply's lock: those of another host, or of an earlier bundle.
+func TestKeepMarksOnlyAnEntryOfTheStore(t *testing.T) {
+	s, demo := demoStore(t)
+	p := demo("1.0.0")
+	dir := s.packageEntry(p).dir
+	s.use(t, p)
+	setAge(t, s.Stamp(p), 31)
+	if guard := Keep(t.Context(), s.fileOf(p)); guard.Dir != fsutil.RealPath(dir) || unusedFor(dir) >= markEvery {
+		t.Errorf("got %+v and no use for %s, want the guard of %s and a mark", guard, unusedFor(dir), dir)
+	}
+
+	s, _ = demoStore(t)
+	s.export(t, registry.Files{demoFile: "locked"}.Zip(), stage.Mirror{Packages: []stage.Package{p}})
+	setAge(t, s.Stamp(p), 31)
+	before := fsutil.ListFiles(s.Dir)
+	if guard := Keep(t.Context(), s.fileOf(p)); guard.Dir != "" || !slices.Equal(fsutil.ListFiles(s.Dir), before) {
+		t.Errorf("got %+v and %q, want no guard and no new file in an unpacked bundle", guard, fsutil.ListFiles(s.Dir))
 	}
 }
 

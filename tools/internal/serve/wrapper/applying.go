@@ -6,11 +6,12 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/serve/inuse"
+	"rules_tf_mirror/tools/internal/serve/store"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 )
 
 // holdFiles keeps other commands from replacing what an apply or a test reads: the unit's source, the modules, and the programs in Bazel's
-// cache. It comes after this command's own replacements.
+// cache or in the store. It comes after this command's own replacements.
 func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
 	if !c.line.RunsScripts() {
 		return func() {}
@@ -23,5 +24,9 @@ func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
 			programs = append(programs, filepath.Join(version, platform.Name()))
 		}
 	}
-	return inuse.Hold(ctx, []inuse.Guard{tgcache.Guard(dir.Copy), dir.locked.Guard(c.environ.Get("TF_DATA_DIR"))}, programs)
+	guards := []inuse.Guard{tgcache.Guard(dir.Copy), dir.locked.Guard(c.environ.Get("TF_DATA_DIR"))}
+	for _, program := range programs {
+		guards = append(guards, store.Keep(ctx, program))
+	}
+	return inuse.Hold(ctx, guards, programs)
 }

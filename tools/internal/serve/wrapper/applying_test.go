@@ -4,6 +4,8 @@ package wrapper_test
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,7 +13,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/inuse"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -107,6 +114,43 @@ func TestRunningApplyHasTheLockOfBazelsCache(t *testing.T) {
 			t.Fatal("the lock has outlasted the apply")
 		}
 	}
+}
+
+// The wrapper has no Store here, as when the target with_mirror applies a directory that a short command has linked.
+func TestRunningApplyKeepsItsEntriesOfTheStore(t *testing.T) {
+	t.Parallel()
+	b := newBed(t, provider.Terraform)
+	s := &store.Store{Dir: b.path("../store"), Archives: store.Archives{b.path("../cache")}, Platform: platform, Tool: b.Tool}
+	cache := func(name, script string) (sum string) {
+		archive := registry.Files{name + "*": script}.Zip()
+		sum = fmt.Sprintf("%x", sha256.Sum256(archive))
+		b.write(store.ArchivePath(s.Archives[0], sum), string(archive))
+		return sum
+	}
+	s.ToolSHA256 = cache("terraform", fmt.Sprintf(spy, b.Program()))
+	sum := cache("terraform-provider-demo", fmt.Sprintf("#!/bin/sh\nexec %q\n", testtools.Provider(t)))
+	demo := func(version string) stage.Package {
+		return stage.Package{Source: source("demo"), Version: version, SHA256: sum}
+	}
+	used, unused := demo("1.0.0"), demo("0.9.0")
+	b.must(s.Packages(t.Context(), []stage.Package{used, unused}, nil))
+	b.flags = append(b.flags, "--program", s.Program(), "--package", s.Stamp(used))
+	b.write("main.tf", oneFile)
+	b.want(0, "hidden-init", "init")
+	finish := b.start("apply", "-auto-approve")
+
+	longAgo := time.Now().AddDate(0, 0, -31)
+	marks, _ := filepath.Glob(filepath.Join(s.Dir, "*", "*"))
+	for _, mark := range marks {
+		b.must(os.Chtimes(mark, longAgo, longAgo))
+	}
+	b.must(s.WithoutTool().Packages(t.Context(), []stage.Package{demo("2.0.0")}, nil))
+	for file, stays := range map[string]bool{s.Program(): true, s.Stamp(used): true, s.Stamp(unused): false} {
+		if fsutil.Exists(file) != stays {
+			t.Errorf("%s: want it to stay: %t", file, stays)
+		}
+	}
+	finish()
 }
 
 func TestRunningTestKeepsItsModules(t *testing.T) {
