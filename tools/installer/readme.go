@@ -33,7 +33,6 @@ func readmeOutput(w workspace, d distribution, from origin) output {
 		"{hub}", names.hub,
 		"{lock_target}", names.lockTarget,
 		"{go}", d.goRelease(),
-		"{envrc}", envrcLine,
 		"{origin}", from.String(),
 	).Replace(readmeText)
 	return output{name: path.Join(archiveDir, readmeName), content: []byte(text)}

@@ -14,7 +14,7 @@ import (
 	"rules_tf_mirror/tests/harness/workspace"
 )
 
-const shortCommandDir = ".rules_tf_mirror/bin"
+const activate = "source .rules_tf_mirror/activate"
 
 // runCommands runs commands on the workspace's server.
 func (s *story) runCommands(ctx context.Context, ws *workspace.Workspace, commands []command) error {
@@ -46,7 +46,7 @@ func runShortCommand(ctx context.Context, ws *workspace.Workspace, line string) 
 		return "", err
 	}
 	var stdout, stderr strings.Builder
-	cmd := exec.CommandContext(ctx, "bash", "-c", `export PATH="$PWD/`+shortCommandDir+`:$PATH"; exec `+line)
+	cmd := exec.CommandContext(ctx, "bash", "-c", activate+" && exec "+line)
 	cmd.Dir = ws.Dir
 	cmd.Env = append(slices.Clone(ws.Env), "BAZEL="+client)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
