@@ -16,7 +16,7 @@ const otherVersions = 4
 //   - "one" is the repository with only this root.
 //   - "five" has four more versions of aws in other directories, and in its cache.
 //   - "on-demand" is "five" with //tf:on_demand.
-//   - "bundle" is "five" from a thin bundle.
+//   - "short" is "five" through the short command with_mirror, without Bazel.
 //
 // To run it:
 //
@@ -34,11 +34,10 @@ func BenchmarkOtherVersions(b *testing.B) {
 		c.must(c.ws.Write(rootDir(i)+"/main.tf", fmt.Sprintf(requires, version)))
 	}
 	ofFive := c.lockAndFill()
-	bundle := c.exportBundle()
 
 	jobs := []struct {
 		name, commit, flag string
-		isBundled          bool
+		isShort            bool
 		cache              ciCache
 		restore, total     load
 		unpacked           int64
@@ -46,7 +45,7 @@ func BenchmarkOtherVersions(b *testing.B) {
 		{name: "one", commit: "HEAD^", cache: ofOne},
 		{name: "five", commit: "HEAD", cache: ofFive},
 		{name: "on-demand", commit: "HEAD", cache: ofFive, flag: "--@rules_tf_mirror//tf:on_demand"},
-		{name: "bundle", commit: "HEAD", cache: ofFive, isBundled: true},
+		{name: "short", commit: "HEAD", cache: ofFive, isShort: true},
 	}
 	for b.Loop() {
 		for i := range jobs {
@@ -59,8 +58,8 @@ func BenchmarkOtherVersions(b *testing.B) {
 			job.restore.add(restore)
 			job.total.add(restore)
 			wrapper := withMirror
-			if job.isBundled {
-				wrapper = ours.fromBundle(bundle)
+			if job.isShort {
+				wrapper = ours.withoutBazel()
 			}
 			job.total.add(ours.measure(wrapper+planRoot, 1))
 			job.unpacked = ours.unpackedBytes()
@@ -99,7 +98,7 @@ func (c *comparison) republish(source, number string) {
 	version.Zip(hostPlatform).RawFile(file.Name())
 }
 
-// unpackedBytes returns the size of the providers in the job's output base, and in the store that a bundle fills.
+// unpackedBytes returns the size of the providers in the job's output base, and in the store that a short command fills.
 func (j runner) unpackedBytes() (size int64) {
 	files, err := filepath.Glob(filepath.Join(j.ws.OutputBase, "external/*/mirror/*/*/*/*/*/*"))
 	j.must(err)

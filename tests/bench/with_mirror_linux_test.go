@@ -19,15 +19,14 @@ const planUnits = "terragrunt run --all --non-interactive --dependency-fetch-out
 
 const planRoot = "sh -c 'terraform init -no-color && terraform plan -no-color'"
 
-// BenchmarkWithMirror runs the same commands with the plain tool, through the target with_mirror, and from a thin bundle, each in a new
+// BenchmarkWithMirror runs the same commands with the plain tool, and through the target and the short command with_mirror, each in a new
 // clone, with committed lock files or none. "terragrunt" plans aws units with applied states. "root" initializes and plans one root with
 // aws and ten small providers. The plain tool links its providers from a plugin cache with -plugin-dir, which is its fastest way. All
 // sides find terraform and Terragrunt installed.
 //
-// "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh", "fresh" and "bundle" include
-// it, and "fresh" starts without a server or an output base. "first-job" exports the bundle, once for all jobs of a workflow. CPU time
-// includes the server's, and memory lists it apart. "image" is a new container with an unpacked bundle. It restores nothing, so it is
-// compared with "plain".
+// "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh", "fresh" and "short" include
+// it. "fresh" starts without a server or an output base, and "short" has no Bazel. CPU time includes the server's, and memory lists it
+// apart. "image" is a new container with an unpacked bundle. It restores nothing, so it is compared with "plain".
 //
 // "download" is Terraform's default for the root: a fresh job without a cache, whose init downloads. The registry is on loopback and has
 // no latency, but shares the processors.
@@ -49,7 +48,7 @@ func BenchmarkWithMirror(b *testing.B) {
 }
 
 func (c *comparison) compareByLockFiles(t task) {
-	bundle := c.exportBundle()
+	bundle := c.exportUnpacked()
 	for _, lockFiles := range []string{"none", "committed"} {
 		t.hasLockFiles = lockFiles == "committed"
 		c.Run(lockFiles, func(b *testing.B) { c.in(b).compare(t, bundle) })
@@ -66,8 +65,8 @@ func reportSHAInstructions(b *testing.B) {
 	fmt.Println("sha-instructions:", slices.Contains(flags, "sha_ni") || slices.Contains(flags, "sha2")) // amd64 and arm64
 }
 
-func (c *comparison) compare(t task, bundle artifact) {
-	var download, plain, restore, fresh, warm, bundled, image load
+func (c *comparison) compare(t task, bundle string) {
+	var download, plain, restore, fresh, warm, short, image load
 	hasDownload := t.plans == 1 // each Terragrunt unit would unpack its own gigabyte
 	for c.Loop() {
 		if hasDownload {
@@ -88,9 +87,9 @@ func (c *comparison) compare(t task, bundle artifact) {
 		warm.add(ours.measure(withMirror+t.command, t.plans))
 		ours.close()
 
-		withoutBazel := c.newRunner(t)
-		bundled.add(withoutBazel.measure(withoutBazel.restoreDownloads()+withoutBazel.fromBundle(bundle)+t.command, t.plans))
-		withoutBazel.close()
+		cached := c.newRunner(t)
+		short.add(cached.measure(cached.restoreDownloads()+cached.withoutBazel()+t.command, t.plans))
+		cached.close()
 
 		image.add(c.inImage(t, bundle))
 	}
@@ -103,14 +102,13 @@ func (c *comparison) compare(t task, bundle artifact) {
 	warm.report(c.B, "warm")
 	plainFresh.report(c.B, "plain-fresh")
 	fresh.report(c.B, "fresh")
-	bundled.report(c.B, "bundle")
+	short.report(c.B, "short")
 	image.report(c.B, "image")
 	c.ReportMetric(image.writtenMB, "image-written-MB")
 	c.ReportMetric(plain.elapsed.Seconds()/image.elapsed.Seconds(), "image-speedup")
-	c.ReportMetric(bundle.firstJob.elapsed.Seconds(), "first-job-s")
 	c.ReportMetric(float64(c.plugins.bytes)/1e6, "plain-cache-MB")
 	c.ReportMetric(float64(c.downloads.bytes)/1e6, "bazel-cache-MB")
-	c.ReportMetric(plainFresh.elapsed.Seconds()/bundled.elapsed.Seconds(), "bundle-speedup")
+	c.ReportMetric(plainFresh.elapsed.Seconds()/short.elapsed.Seconds(), "short-speedup")
 	c.ReportMetric(plain.elapsed.Seconds()/warm.elapsed.Seconds(), "warm-speedup")
 	c.ReportMetric(plainFresh.elapsed.Seconds()/fresh.elapsed.Seconds(), "fresh-speedup")
 	c.ReportMetric(0, "ns/op")

@@ -23,9 +23,9 @@ func TestWorkflowsWithAct(t *testing.T) {
 			withGo = "go 1.26.3"
 			check  = "bazel run --lockfile_mode=error" + checkEvent
 		)
-		withTarget := []string{"bazel run --lockfile_mode=error " + targetEvent, "terraform from bazel"}
+		fromCache := []string{shortMirrorEvent, "terraform from cache"}
 		fallback := []string{"bazel run " + onDemand + targetEvent, "terraform from bazel"}
-		export := []string{check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle -- --thin", bundleEvent}
+		export := []string{shortCheckEvent, shortMirrorEvent}
 		exportFull := []string{withGo, check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle --", bundleEvent}
 		full := strings.Replace(matrix, "bundle: true", "bundle: full, repository-cache: ~/own", 1)
 		planWith := func(workflow, variable string) string {
@@ -38,22 +38,32 @@ func TestWorkflowsWithAct(t *testing.T) {
 			want                     []string
 		}{
 			{name: "failed check", workflow: matrix, variable: "FAILING=--check", fails: true, want: []string{withGo, check}},
-			{name: "first job", workflow: single, want: slices.Concat([]string{withGo, check, fillEvent, "save"}, withTarget)},
+			{name: "first job", workflow: single, want: slices.Concat([]string{withGo, check, fillEvent, "save"}, fromCache)},
+			{name: "second job", workflow: single, want: slices.Concat([]string{shortCheckEvent}, fromCache)},
 			{
 				name: "own cache", restoresNothing: true,
 				workflow: strings.Replace(single, "/setup\n", "/setup\n        with: { repository-cache: ~/own }\n", 1),
-				want:     slices.Concat([]string{withGo, check}, withTarget),
+				want:     slices.Concat([]string{withGo, check, ownFillEvent}, fromCache),
 			},
-			{name: "matrix", workflow: matrix, want: slices.Concat(export, []string{bundleEvent, "terraform from bundle"})},
+			{name: "matrix", workflow: matrix, want: slices.Concat(export, fromCache)},
 			{name: "container", workflow: planWith(matrix, "HOME_NAME: container"), want: withoutCache},
 			{name: "no zstd", workflow: planWith(matrix, "COMPRESSION: gzip"), want: withoutCache},
 			{
 				name: "full", workflow: planWith(full, "HOME_NAME: container"), restoresNothing: true,
 				want: slices.Concat(exportFull, []string{bundleEvent, "terraform from bundle"}),
 			},
-			{name: "replaced", workflow: matrix, variable: "BETWEEN_JOBS=echo | tee -a artifact-*/*", fails: true, want: export},
-			{name: "expired", workflow: matrix, variable: "BETWEEN_JOBS=rm -r artifact-*", want: slices.Concat(export, fallback)},
-			{name: "evicted", workflow: matrix, variable: "BETWEEN_JOBS=rm cache-*", want: withoutCache},
+			{
+				name: "replaced", workflow: full, variable: "BETWEEN_JOBS=echo | tee -a artifact-*/*", fails: true, restoresNothing: true,
+				want: exportFull,
+			},
+			{
+				name: "expired", workflow: full, variable: "BETWEEN_JOBS=rm -r artifact-*", restoresNothing: true,
+				want: slices.Concat(exportFull, []string{withGo}, fallback),
+			},
+			{
+				name: "other files", fails: true, want: export,
+				workflow: strings.Replace(matrix, "@v7\n      - uses:", "@v7\n      - run: echo >>infra/MODULE.bazel\n      - uses:", 1),
+			},
 		} {
 			log, err := f.act(act, c.workflow, c.variable)
 			f.equal(c.name+" fails", c.fails, err != nil)

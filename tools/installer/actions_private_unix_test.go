@@ -119,14 +119,12 @@ func TestActionsUploadNoPrivatePackageInPublic(t *testing.T) {
 		}
 		newJob()
 		exported := f.step("export_bundle", "INPUT_BUNDLE=full")
-		f.equal("the exporting job lacks an archive", "", exported["lacks-archive"])
 		uploaded := f.sh("cp '" + exported["path"] + "' .; tar -tf bundle.tar | grep '/file$' | cut -d / -f 4 | LC_ALL=C sort")
 		f.equal("uploaded", want.uploaded, strings.Fields(uploaded))
 
 		newJob()
 		input := "INPUT_BUNDLE=" + exported["bundle"]
-		artifact := f.step("name_artifact", input)
-		f.equal("restores no cache", "true", artifact["full"])
+		artifact := f.step("read_input", input)
 		f.sh("mkdir '" + artifact["path"] + "'; mv bundle.tar '" + artifact["path"] + "'")
 		f.step("unpack_bundle", input, "DOWNLOAD_OUTCOME=success")
 		if want.event != bundleEvent {

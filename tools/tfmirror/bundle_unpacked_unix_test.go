@@ -122,14 +122,16 @@ func TestDamagedUnpackedBundle(t *testing.T) {
 	}
 }
 
-func TestThinExportChecksItsCache(t *testing.T) {
+func TestThinExportNamesItsReplacement(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, provider.Terraform, idleTool)
-	export := s.export("--thin", "--repository_cache", s.bundle, filepath.Join(t.TempDir(), "thin"))
-	s.passes(".", export...)
-	s.must(os.Remove(s.archives()["provider"]))
-	s.exits(codeMissingArchive, export...)
-	s.exits(codeInput, append(export, "--unpacked")...)
+	dir := filepath.Join(t.TempDir(), "thin")
+	export := s.export("--thin", "--repository_cache", s.bundle, dir)
+	s.exits(codeInput, export...)
+	said := s.passes(".", append([]string{"sh", "-c", `! "$@"`, "sh"}, export...)...).output
+	if !strings.Contains(said, ".rules_tf_mirror/bin/with_mirror") || fsutil.Exists(dir) {
+		t.Errorf("want the short command, and no bundle:\n%s", said)
+	}
 }
 
 // Any program can lock a directory such as /tmp.
@@ -143,7 +145,7 @@ func TestExportNamesTheDirectoryThatItWaitsFor(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	export := s.export("--thin", filepath.Join(parent, "thin"))
+	export := s.export(filepath.Join(parent, "bundle"))
 	cmd := exec.CommandContext(ctx, export[0], export[1:]...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	stderr, err := cmd.StderrPipe()

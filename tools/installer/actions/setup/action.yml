@@ -7,11 +7,11 @@ inputs:
     default: ${{ github.event.repository.default_branch }}
   bundle:
     description: >-
-      Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has the archives, and is much larger.
-      In a public repository, it omits those that may be private.
+      Whether jobs with the action use-bundle follow. With "true", they restore the cache. With "full", the action uploads a bundle
+      with the archives instead. In a public repository, that bundle omits those that may be private.
     default: "false"
   bundle-retention-days:
-    description: How many days GitHub keeps the bundle.
+    description: How many days GitHub keeps a full bundle.
     default: "3"
   cache-targets:
     description: More target patterns whose downloads belong in the cache, such as //...
@@ -33,7 +33,7 @@ inputs:
     default: "true"
 outputs:
   bundle:
-    description: The artifact's name and SHA-256, for the input of use-bundle.
+    description: A digest of the checked files, or a full bundle's name and SHA-256, for the input of use-bundle.
     value: ${{ steps.export.outputs.bundle }}
 runs:
   using: composite
@@ -75,6 +75,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" check_lock
       env:
         INPUT_BASE: ${{ inputs.base }}
+        INPUT_BUNDLE: ${{ inputs.bundle }}
         INPUT_CHECK_FLAGS: ${{ inputs.check-flags }}
         INPUT_LOCK_TARGET: ${{ inputs.lock-target }}
     - name: Download everything, and prune the cache
@@ -85,7 +86,7 @@ runs:
       env:
         INPUT_CACHE_TARGETS: ${{ inputs.cache-targets }}
         INPUT_LOCK_TARGET: ${{ inputs.lock-target }}
-    - name: Export the bundle
+    - name: Pass the checked versions on
       id: export
       if: inputs.bundle != 'false'
       shell: bash
@@ -94,7 +95,7 @@ runs:
         INPUT_BUNDLE: ${{ inputs.bundle }}
     - name: Keep private packages out of a public repository's cache
       id: withhold
-      if: steps.fill.outputs.complete == 'true' && steps.export.outputs.lacks-archive != 'true'
+      if: steps.fill.outputs.complete == 'true'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" withhold_private
     - name: Save the downloads
@@ -108,14 +109,14 @@ runs:
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" return_private
     - name: Upload the bundle
-      if: inputs.bundle != 'false'
+      if: steps.export.outputs.name != ''
       continue-on-error: true # use-bundle then runs Bazel
       uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
       with:
         name: ${{ steps.export.outputs.name }}
         path: ${{ steps.export.outputs.path }}
         retention-days: ${{ inputs.bundle-retention-days }}
-        compression-level: ${{ inputs.bundle == 'full' && '0' || '6' }} # the archives are compressed already
+        compression-level: 0 # the archives are compressed already
     - name: Set up later steps
       if: inputs.with-mirror != 'false'
       shell: bash

@@ -84,8 +84,7 @@ func (a Archives) check(ctx context.Context, e entry, sizes map[string]int64) er
 // With `test --build_tests_only` in an rc file, fetch would do nothing.
 func (a Archives) howToRefill() string {
 	if len(a) < 2 {
-		return "For a thin bundle, pass --repository_cache with a cache that has its archives, or export it again without --thin. " +
-			"Copy any other bundle again"
+		return "Copy the bundle again, or pass --repository_cache with a cache that has its archives"
 	}
 	return fmt.Sprintf("To repair the cache, run:\n    bazel fetch --force --nobuild_tests_only --repository_cache=%s %s",
 		shell.Word(a[1]), hub.Label("bundle"))
