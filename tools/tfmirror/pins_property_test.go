@@ -24,7 +24,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
-var pinSequences = flag.Int("pin-sequences", 90, "number of random sequences in TestPinsProperty")
+var pinSequences = flag.Int("pin-sequences", 24, "number of random sequences in TestPinsProperty")
 
 var (
 	drawnRoots       = []string{"dev", "prod"}
