@@ -31,11 +31,28 @@ func IsProvider(program string) bool { return strings.HasPrefix(program, Provide
 // repository must not depend on which of the two has filled it, so Extract takes only archives that both read in the same way, and
 // whose files are executable if their names begin with program. After an error, the caller removes the directory.
 func Extract(program, zipPath, dir string) (provider.Hash, error) {
-	archive, err := zip.OpenReader(zipPath)
+	file, err := os.Open(zipPath)
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	defer archive.Close()
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	return ExtractFrom(program, file, info.Size(), dir)
+}
+
+// ExtractFrom is Extract for an open archive, which need not be verified yet. It reads the table of contents, and then the entries in its
+// order, one read at a time.
+func ExtractFrom(program string, content io.ReaderAt, size int64, dir string) (provider.Hash, error) {
+	archive, err := zip.NewReader(content, size)
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	if err := checkLimits(archive.File); err != nil {
+		return provider.Hash{}, err
+	}
 	archive.RegisterDecompressor(zip.Deflate, func(r io.Reader) io.ReadCloser { return flate.NewReader(bufio.NewReaderSize(r, chunkSize)) })
 	for _, entry := range archive.File {
 		isProgram := strings.HasPrefix(path.Clean(entry.Name), program)

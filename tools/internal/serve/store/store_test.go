@@ -23,7 +23,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
