@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	chunkSize   = 1 << 20
-	chunksAhead = 16 // how far the reader may be ahead of the slowest writer
+	chunkSize   = 256 << 10
+	chunksAhead = 8 // how far the reader may be ahead of the slowest writer
 )
 
 // copyAhead is io.Copy to several writers. The reader and each writer have a goroutine, so that inflating, hashing and writing a file
