@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"runtime/debug"
 	"slices"
@@ -16,7 +17,9 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/mirror/sbom"
+	"rules_tf_mirror/tools/internal/mirror/table"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/targets"
 )
 
@@ -27,6 +30,13 @@ type treeJSON struct {
 	Warnings []string          `json:"warnings"`
 }
 
+// tableJSON is the output of `lock --table --json`.
+type tableJSON struct {
+	Schema int `json:"schema"`
+	table.Table
+	Warnings []string `json:"warnings"`
+}
+
 // whyJSON is the output of `lock --why --json`.
 type whyJSON struct {
 	Schema   int                 `json:"schema"`
@@ -34,7 +44,7 @@ type whyJSON struct {
 	Warnings []string            `json:"warnings"`
 }
 
-// view prints --tree, --why or --sbom. If it omits a selected directory, it shows the others and fails.
+// view prints --tree, --table, --why or --sbom. If it omits a selected directory, it shows the others and fails.
 func (env *environment) view(ctx context.Context, flags lockFlags, o locktarget.LockOptions) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(300)) // as in locktarget.Sync
 	view, err := locktarget.ReadView(ctx, targets.Seam{}, o)
@@ -71,6 +81,12 @@ func (env *environment) printView(flags lockFlags, view *locktarget.View, tool p
 		return usagef("--sbom would omit the directories that are absent or unreadable. Use a full checkout, or select some with --root")
 	case flags.sbom:
 		return sbom.Write(env.stdout, view.Trees, view.Facts)
+	case flags.table:
+		t := table.New(view.Trees, view.Columns, tool, view.DefaultTool)
+		if flags.json {
+			return fact.Write(env.stdout, tableJSON{fact.Schema, t, fact.Warnings(view.Warnings)})
+		}
+		return writeLines(env.stdout, t.Lines(tool))
 	case flags.tree && flags.json:
 		return fact.Write(env.stdout, treeJSON{fact.Schema, view.Trees, fact.Warnings(view.Warnings)})
 	case flags.tree:
@@ -80,13 +96,9 @@ func (env *environment) printView(flags lockFlags, view *locktarget.View, tool p
 		}
 		return writeLines(env.stdout, lines)
 	}
-	usages := resolution.Why(view.Trees, sourcesNamed(flags.why, tool))
-	if len(usages) == 0 {
-		advice := "Write the source without a version, as --tree lists it"
-		if namesakes := resolution.Why(view.Trees, modulesNamed(flags.why)); len(namesakes) > 0 {
-			advice = "Did you mean --why=" + pin.Short(namesakes[0].Source, tool)
-		}
-		return usagef("--why=%s: no selected directory uses such a provider, module or tool. %s", module.Shown(flags.why), advice)
+	usages, err := findUsages(view.Trees, flags.why, tool)
+	if err != nil {
+		return usagef("--why=%s: %w", module.Shown(flags.why), err)
 	}
 	if flags.json {
 		return fact.Write(env.stdout, whyJSON{fact.Schema, usages, fact.Warnings(view.Warnings)})
@@ -108,12 +120,29 @@ func sourcesNamed(name string, tool provider.Tool) func(source string) bool {
 	}
 }
 
-// modulesNamed matches the registry modules with a name, such as terraform-aws-modules/vpc/aws for "vpc".
-func modulesNamed(name string) func(source string) bool {
-	return func(source string) bool {
-		parts := strings.Split(source, "/") // host, namespace, name and provider
-		return fact.IsRegistryModule(source) && len(parts) == 4 && parts[2] == name
+// findUsages returns those of a source, or else of the only module with a name, such as terraform-aws-modules/vpc/aws for "vpc".
+func findUsages(trees []resolution.Tree, name string, tool provider.Tool) ([]*resolution.Usage, error) {
+	if usages := resolution.Why(trees, sourcesNamed(name, tool)); len(usages) > 0 {
+		return usages, nil
 	}
+	flags := map[string]bool{}
+	usages := resolution.Why(trees, func(source string) bool {
+		s, err := module.ParseSource(source, tool)
+		isNamed := err == nil && s.HasName(name)
+		if isNamed {
+			flags[shell.Word("--why="+pin.Short(s.Repository(), tool))] = true
+		}
+		return isNamed
+	})
+	switch len(flags) {
+	case 0:
+		return nil, errors.New("no selected directory uses such a provider, module or tool. " +
+			"Write the source without a version, as --tree lists it")
+	case 1:
+		return usages, nil
+	}
+	return nil, errors.New("several modules have that name. Pass one of these:\n    " +
+		strings.Join(slices.Sorted(maps.Keys(flags)), "\n    "))
 }
 
 // describeNodes draws a level of a tree. A provider that a module requires in several places stands once.

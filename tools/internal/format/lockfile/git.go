@@ -21,9 +21,6 @@ const head = "HEAD"
 // Other names can mean a branch of somebody who wants to be the base.
 var fullName = lazyregexp.New(`^(HEAD|refs/.+|[0-9a-f]{40}|[0-9a-f]{64})$`)
 
-// relativeToHead matches an ancestor of HEAD. Unlike in main~1, no branch can take the place of that name.
-var relativeToHead = lazyregexp.New(`^(HEAD|@)([~^]\d*)+$`)
-
 // FactsAt returns the facts of an extension in the lockfile at path, as the git revision has it. A revision without the
 // file has none. The error for a revision that the clone lacks has the command that fetches it.
 func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Facts, error) {
@@ -37,10 +34,7 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // bazelAt reads the lockfile at path as the git revision has it. It is nil if the revision has no such file. For "HEAD"
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
-	if !fullName.MatchString(git.Qualify(revision)) {
-		if relativeToHead.MatchString(revision) {
-			return nil, fmt.Errorf(`%q is not a full name or a full commit id. Write --base "$(git rev-parse %s)"`, revision, revision)
-		}
+	if !fullName.MatchString(git.Qualify(revision)) && !git.IsRelativeToHead(revision) {
 		return nil, fmt.Errorf("%q is ambiguous: a pull request's branch can have a short name such as main. "+
 			"Use origin/BRANCH, a full name such as refs/remotes/origin/main, or a full commit id", revision)
 	}
@@ -81,6 +75,12 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 
 // unknownRevision says that the clone lacks a revision, and which git command fetches it.
 func unknownRevision(revision string, shallow bool) error {
+	if git.IsRelativeToHead(revision) && shallow {
+		return fmt.Errorf("revision %s is not in this clone, which is shallow; fetch it first:\ngit fetch --unshallow origin", revision)
+	}
+	if git.IsRelativeToHead(revision) {
+		return fmt.Errorf("revision %s does not exist, because HEAD has no such ancestor; omit --base to verify everything", revision)
+	}
 	wanted := git.Qualify(revision)
 	suffix := strings.IndexAny(wanted, "~^") // as in origin/main~1
 	if suffix >= 0 {

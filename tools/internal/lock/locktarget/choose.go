@@ -36,6 +36,7 @@ type choice struct {
 	kept        []pin.StateProvider
 	adopted     []pin.StateProvider // from lock files, including those that have failed
 	unrequired  []pin.StateProvider // all entries of lock files that only a state may need
+	pruned      map[string]bool     // the directories that --prune applies to
 	prunes      bool
 	isPartial   bool // something that may need an entry or a fact could not be read
 	writesLists bool // in BUILD files
@@ -87,19 +88,21 @@ func newChoice(ctx context.Context, g gathered, plan *pin.Plan, cmd command) cho
 	stateful := statefulDirectories(g)
 	c.unrequired = plan.Retention.Unrequired(stateful)
 	if c.prunes = g.Prune && !c.lacksDirectories(); c.prunes {
-		c.staleLocks = append(c.staleLocks, plan.Retention.PrunedLocks(c.unrequired)...)
-		c.kept = slices.DeleteFunc(plan.Retention.StateProviders(stateful, nil), func(k pin.StateProvider) bool { return !c.mayRequire(k) })
-	} else {
-		if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
-			c.adopted = append(plan.Retention.Adopted(c.unrequired), plan.Retention.AdoptedByUnknown(g.rules.units.UnknownSources)...)
-		}
-		c.kept = plan.Retention.StateProviders(stateful, c.adopted)
+		c.pruned = plan.SelectedDirectories()
+		c.staleLocks = append(c.staleLocks, plan.Retention.PrunedLocks(slices.DeleteFunc(slices.Clone(c.unrequired), c.spares))...)
 	}
-	o := pin.MirrorOptions{Kept: c.kept, Retained: retained, Unlocked: g.rules.units.Unlocked, KeepListed: !c.writesLists, Prune: c.prunes}
+	if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
+		c.adopted = append(plan.Retention.Adopted(c.unrequired), plan.Retention.AdoptedByUnknown(g.rules.units.UnknownSources)...)
+		c.adopted = slices.DeleteFunc(c.adopted, func(k pin.StateProvider) bool { return !c.spares(k) })
+	}
+	c.kept = slices.DeleteFunc(plan.Retention.StateProviders(stateful, c.adopted), func(k pin.StateProvider) bool {
+		return !c.spares(k) && !c.mayRequire(k)
+	})
+	o := pin.MirrorOptions{Kept: c.kept, Retained: retained, Unlocked: g.rules.units.Unlocked, KeepListed: !c.writesLists, Pruned: c.pruned}
 	switch {
 	case !g.writes:
 		o.Unused = pin.KeepAll
-	case c.prunes, g.mirror.isConflicted:
+	case c.prunes && len(plan.Upgrade.Roots) == 0, g.mirror.isConflicted: // an unused line belongs to no directory that --root could select
 		o.Unused = pin.DropAll
 	}
 	c.Mirror, c.file = plan.Mirror(o), g.mirror.file

@@ -58,6 +58,9 @@ func (c choice) mayRequire(k pin.StateProvider) bool {
 	return isUnknown
 }
 
+// spares reports whether --prune is absent, or does not apply to the directory of a provider.
+func (c choice) spares(k pin.StateProvider) bool { return !c.pruned[k.Dir] }
+
 // prunable returns the kept providers that only a state may need.
 func (c choice) prunable() []pin.StateProvider {
 	return slices.DeleteFunc(slices.Clone(c.kept), c.mayRequire)
@@ -96,13 +99,29 @@ func excuseAdopted(report *verifier.Report, c choice) {
 func stateEntries(co checkout, kept []pin.StateProvider) map[string]map[string]string {
 	entries := map[string]map[string]string{}
 	for _, k := range kept {
-		file := fsutil.Canonical(co.abs(cmp.Or(k.LockFile, path.Join(k.Dir, lockFile))))
+		file := lockFileWith(co, k)
 		if entries[file] == nil {
 			entries[file] = map[string]string{}
 		}
 		entries[file][k.Source] = k.Version
 	}
 	return entries
+}
+
+// sparedLocks returns verifier.Job.SparedLocks. A file that several directories share is spared if any of them is.
+func sparedLocks(co checkout, c choice) map[string]bool {
+	files := map[string]bool{}
+	for _, k := range slices.Concat(c.kept, c.unrequired) {
+		if c.spares(k) {
+			files[lockFileWith(co, k)] = true
+		}
+	}
+	return files
+}
+
+// lockFileWith returns the real path of the file that may have an entry for a kept provider.
+func lockFileWith(co checkout, k pin.StateProvider) string {
+	return fsutil.Canonical(co.abs(cmp.Or(k.LockFile, path.Join(k.Dir, lockFile))))
 }
 
 // uses reports whether a configuration requires a version of a provider. A use has no version once that has failed.

@@ -46,12 +46,8 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 		again.rules.resolved = r.resolved // their lists have the versions of both sides, and no conflict anymore
 		return again, err
 	}
-	selectable := s.consumers
-	if o.isView {
-		selectable = slices.Concat(selectable, r.units.Broken)
-	}
 	if isFirst := o.templates == nil; isFirst { // the new commit of a nested stack may lack a unit that --root has named
-		if err := o.Upgrade.CheckPatterns(selectable); err != nil {
+		if o.Upgrade, err = o.settlePatterns(s.consumers, r); err != nil {
 			return gathered{}, err
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // ParseUpgrades reads the values of --upgrade, --root and --like. Each upgrade is "all", or a tool, a module or a provider with an
@@ -36,7 +37,15 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	for _, pattern := range slices.Concat(roots, like) {
 		rest := strings.TrimPrefix(pattern, "-")
 		pattern = strings.TrimSuffix(pattern, rest) + strings.TrimLeft(rest, "@") // as in @//db:prod
-		patterns = append(patterns, bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)))
+		// An unset variable must not select all that lies below the working directory.
+		if rest == "" {
+			return errors.New("--root and --like need a pattern, such as //live/dev/... Use --tree to list the directories")
+		}
+		absolute := bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir))
+		if absolute != pattern && strings.HasSuffix(absolute, "//") { // the top directory, which pin.Widen must tell from //$UNSET
+			absolute += "."
+		}
+		patterns = append(patterns, absolute)
 	}
 	o.Upgrade.Roots, o.Upgrade.Like = slices.Clip(patterns[:len(roots)]), patterns[len(roots):]
 	for _, text := range upgrades {
@@ -47,11 +56,43 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	return nil
 }
 
+// settlePatterns returns the upgrade with the patterns that were meant, and says how they differ from the typed ones. It fails for a
+// pattern that matches nothing.
+func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upgrade, error) {
+	known := slices.Concat(consumers, r.units.Broken)
+	for dir, isDeployed := range r.units.Deployed { // a unit that requires nothing has no consumer, but may keep a provider for its state
+		if isDeployed {
+			known = append(known, &pin.Consumer{Dir: dir})
+		}
+	}
+	widen := func(flag string, patterns []string) []string {
+		all, widened := pin.Widen(patterns, known)
+		for _, pattern := range widened {
+			o.Lock.Notice("using " + shell.Word(flag+"="+pattern) + ", because the root modules are in subdirectories")
+		}
+		return all
+	}
+	u := o.Upgrade
+	u.Like = widen("--like", u.Like)
+	if o.Prune { // a state may still need what is pruned, so nothing is selected on a guess
+		return u, u.CheckPatterns(known)
+	}
+	u.Roots = widen("--root", u.Roots)
+	if o.isView {
+		consumers = slices.Concat(consumers, r.units.Broken)
+	}
+	return u, u.CheckPatterns(consumers)
+}
+
 func (o *LockOptions) addUpgrade(text string) error {
 	isScoped := len(o.Upgrade.Roots) > 0
 	if text == "all" {
 		o.Upgrade.All = true
 		return nil
+	}
+	text, err := expandModuleName(text, o.Lock.Request)
+	if err != nil {
+		return err
 	}
 	name, version, err := splitUpgrade(text, o.Lock.Request)
 	if err != nil {
@@ -141,6 +182,57 @@ func (o LockOptions) unknownModules(rows []verifier.Row) (problems []string) {
 		}
 	}
 	return problems
+}
+
+// shortName matches NAME and NAME:VERSION.
+var shortName = lazyregexp.New(`^([\w.-]+)(:[^:/]*)?$`)
+
+// expandModuleName replaces the name of a locked module, such as vpc for acme/vpc/aws, with its source. A tool or a provider keeps its
+// name.
+func expandModuleName(text string, request *fact.Request) (string, error) {
+	parts := shortName.FindStringSubmatch(text)
+	if parts == nil || isToolOrProvider(parts[1], request) {
+		return text, nil
+	}
+	var sources, flags, tagged []string
+	hasBranch := map[string]bool{}
+	for _, m := range request.Modules {
+		s, err := module.ParseSource(module.WithoutCommit(m.Source), request.Tool)
+		switch {
+		case err != nil || !s.HasName(parts[1]):
+		case s.IsGit() && s.IsRelease(): // naming its source would accept a tag that has moved, which only the full source may do
+			tagged = append(tagged, s.Repository())
+		default:
+			hasBranch[s.Repository()] = true
+			sources = append(sources, s.Package)
+			flags = append(flags, shell.Word("--upgrade="+pin.Short(s.Package, request.Tool)+parts[2]))
+		}
+	}
+	tagged = slices.DeleteFunc(tagged, func(repository string) bool { return hasBranch[repository] })
+	switch sources = distinct(sources); {
+	case len(sources)+len(tagged) == 0:
+		return text, nil
+	case len(sources) == 1 && len(tagged) == 0:
+		return sources[0] + parts[2], nil
+	}
+	var lines []string
+	if len(sources) > 0 {
+		lines = append(lines, "several modules or refs have that name. Pass one or more of these:\n    "+strings.Join(distinct(flags), "\n    "))
+	}
+	for _, repository := range distinct(tagged) {
+		lines = append(lines, fmt.Sprintf("%s is called at a tag or commit, so edit the ref in its source. To list those lines, run:\n    %s",
+			module.Shown(repository), hub.LockCommand(shell.Word("--why="+repository))))
+	}
+	return "", errors.New(strings.Join(lines, "\n"))
+}
+
+func isToolOrProvider(name string, request *fact.Request) bool {
+	if name == string(request.Tool) || name == "opentofu" {
+		return true
+	}
+	isTool := func(t fact.Tool) bool { return t.Name == name }
+	isProvider := func(e fact.Entry) bool { return strings.EqualFold(path.Base(e.Source), name) }
+	return slices.ContainsFunc(request.Tools, isTool) || slices.ContainsFunc(request.Providers, isProvider)
 }
 
 // providerNamed returns the provider that --upgrade names. A type alone stands for hashicorp/TYPE only if the workspace has that, or no

@@ -45,7 +45,8 @@ func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorj
 	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
 	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
 	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
-	o.Lock.Source = nil // the base may name a catalog that has been retired since
+	o.Upgrade.Roots = nil // the base may lack those directories
+	o.Lock.Source = nil   // the base may name a catalog that has been retired since
 	return o, remove, nil
 }
 

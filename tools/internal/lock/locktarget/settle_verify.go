@@ -87,7 +87,9 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	addUnitLocks(&o, g, c.plan, c.staleLocks)
 	addTrackedLocks(&o, g.checkout, c.plan)
 	o.StateEntries = stateEntries(g.checkout, slices.Concat(c.kept, c.unrequired))
-	o.Prune = c.prunes
+	if o.Prune = c.prunes; o.Prune {
+		o.SparedLocks = sparedLocks(g.checkout, c)
+	}
 	selected := module.Known(catalog.Facts, o.Request.Tool)
 	o.Remote = func(call config.RemoteCall) *config.Remote {
 		if pinned := remotes[g.relative(call.Root)]; pinned != nil {

@@ -25,6 +25,9 @@ type View struct {
 	Facts    fact.Facts // nil with a Bazel that records none
 	Warnings []string
 
+	Columns     []resolution.Column // the roots of the Trees that each pattern of --root selects
+	DefaultTool string              // the version of Terraform or OpenTofu for a tree that names none; empty for tf.local
+
 	IsIncomplete bool  // as in a sparse checkout
 	Omitted      error // says which selected directories are broken or not locked; nil if there is none
 	Unavailable  error // says why a remote template of a selected stack could not be read; nil if all could
@@ -64,6 +67,7 @@ func ReadView(ctx context.Context, optional buildfiles.Targets, o LockOptions) (
 	view.Trees = slices.DeleteFunc(c.plan.Report.Trees(c.Mirror), func(tree resolution.Tree) bool {
 		return slices.ContainsFunc(faults, func(f fault) bool { return pin.LockDirOf(f.consumer.Name()) == tree.Root })
 	})
+	view.Columns, view.DefaultTool = c.plan.Report.Columns(view.Trees), c.plan.Tools.DefaultVersion()
 	if view.IsIncomplete || len(faults) > 0 {
 		view.Warnings = append(view.Warnings, "this view omits the directories that are absent, unreadable or not locked")
 	}

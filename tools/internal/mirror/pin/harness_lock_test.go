@@ -171,15 +171,18 @@ func (r *repository) choose(in pin.Input, catalog *pin.Catalog, o options) (*res
 
 	isPartial := !plan.HandWritten && slices.ContainsFunc(plan.Consumers, plan.Versions.IsIncomplete)
 	stateful := statefulDirectories(plan.Consumers)
-	keeping := pin.MirrorOptions{Prune: o.prune && !isPartial && len(plan.Absent) == 0}
-	if unrequired := plan.Retention.Unrequired(stateful); keeping.Prune {
-		res.stale = append(res.stale, plan.Retention.PrunedLocks(unrequired)...)
-	} else {
-		res.kept = plan.Retention.StateProviders(stateful, plan.Retention.Adopted(unrequired))
+	var keeping pin.MirrorOptions
+	if o.prune && !isPartial && len(plan.Absent) == 0 {
+		if keeping.Pruned = plan.SelectedDirectories(); len(plan.Upgrade.Roots) == 0 {
+			keeping.Unused = pin.DropAll
+		}
 	}
-	if keeping.Kept = res.kept; keeping.Prune {
-		keeping.Unused = pin.DropAll
-	}
+	isPruned := func(k pin.StateProvider) bool { return keeping.Pruned[k.Dir] }
+	unrequired := plan.Retention.Unrequired(stateful)
+	res.kept = slices.DeleteFunc(plan.Retention.StateProviders(stateful, plan.Retention.Adopted(unrequired)), isPruned)
+	unrequired = slices.DeleteFunc(unrequired, func(k pin.StateProvider) bool { return !isPruned(k) })
+	res.stale = append(res.stale, plan.Retention.PrunedLocks(unrequired)...)
+	keeping.Kept = res.kept
 	res.mirror = plan.Mirror(keeping)
 	res.written.mirror, err = mirrorjson.Parse(mirrorjson.File{Packages: res.mirror.Packages}.Format())
 	return res, err

@@ -21,6 +21,24 @@ func byLockDir(consumers []*Consumer) map[string][]*Consumer {
 	return byDir
 }
 
+// SelectedDirectories returns the directories that --root selects, among those that have a record or may get one. The root modules of a
+// directory share its record, so all of them must be selected.
+func (p *Plan) SelectedDirectories() map[string]bool {
+	consumers := byLockDir(p.Consumers)
+	dirs := slices.Concat(slices.Collect(maps.Keys(consumers)), slices.Collect(maps.Keys(p.Now.Book)),
+		slices.Collect(maps.Keys(p.UnknownSources)))
+	isLeftOut := func(c *Consumer) bool { return !p.Upgrade.selectsWhole(c.Directory()) }
+	selected := map[string]bool{}
+	for _, dir := range dirs {
+		if len(consumers[dir]) == 0 {
+			selected[dir] = p.Upgrade.selectsByName(only(dir))
+		} else {
+			selected[dir] = !slices.ContainsFunc(consumers[dir], isLeftOut)
+		}
+	}
+	return selected
+}
+
 // nextBook returns the records that hold the chosen versions.
 func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
 	isUnread := func(c *Consumer) bool {
@@ -205,7 +223,7 @@ func (w *recordWriter) mayReturn(b tfversions.Block) bool {
 		return w.Upgrade.names(b.Source) && w.Upgrade.Selects(c) || len(w.Versions[c].upgraded()) > 0
 	}
 	switch {
-	case b.Version == "", b.State == tfversions.Kept, w.options.Prune:
+	case b.Version == "", b.State == tfversions.Kept, w.options.Pruned[w.dir]:
 		return false
 	case len(w.consumers) > 0:
 		return b.Kind == Module && !slices.ContainsFunc(w.consumers, (*Consumer).FollowsCallers) && !slices.ContainsFunc(w.consumers, isUpgraded)

@@ -68,7 +68,7 @@ func updateEntries(ctx context.Context, job Job, found findings, h hasher, files
 		}
 	}
 	for _, d := range files {
-		if job.Prune {
+		if job.Prune && !job.SparedLocks[fsutil.Canonical(d.path)] {
 			h.prune(found, d)
 		}
 		d.leaveContradicted(h.contradictedByH1)

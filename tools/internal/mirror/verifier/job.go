@@ -54,6 +54,8 @@ type Job struct {
 	StateEntries map[string]map[string]string
 	// Prune has a rewrite drop the StateEntries that are known to contradict no package.
 	Prune bool
+	// SparedLocks are the real paths of the files to which Prune does not apply.
+	SparedLocks map[string]bool
 	// Built are the providers that Bazel builds. No registry is asked about them, and their entries have no checksums.
 	Built config.BuiltProviders
 	// Remote and SkipsOverride are passed on in config.Options, to read the configuration of each file.
