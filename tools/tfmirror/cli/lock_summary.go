@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/locktarget"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -30,7 +32,8 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 	if name == "" || len(r.Diff)+len(warnings) == 0 || isForgotten {
 		return nil
 	}
-	lines := rootModulesFirst(r, joinRefs(withToolEdits(r, r.Diff)), func(changes []resolution.Change) (lines []string) {
+	shown := joinRefs(withToolEdits(r, r.Diff))
+	lines := rootModulesFirst(r, shown, func(changes []resolution.Change) (lines []string) {
 		for change := range slices.Chunk(changes, 1) {
 			lines = append(lines, describeChanges(change, r.Rows, tool, false)...)
 		}
@@ -44,7 +47,7 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(summaryText(slices.Concat(warnings, lines)))
+	_, err = file.Write(withLinks(summaryText(slices.Concat(warnings, lines)), comparisonLinks(shown, tool)))
 	return errors.Join(err, file.Close())
 }
 
@@ -57,6 +60,32 @@ func summaryText(lines []string) []byte {
 			return fmt.Appendf(text, "\n%d more changes are left out. The check's `--json` lists all.\n", len(lines)-i)
 		}
 		text = fmt.Appendf(text, "    %s\n", line)
+	}
+	return text
+}
+
+// comparisonLinks returns a link in Markdown for each pair of commits between which a Git module changes.
+func comparisonLinks(changes []resolution.Change, tool provider.Tool) (links []string) {
+	for _, c := range changes {
+		source, _ := module.ParseSource(c.Source, tool) // zero for a provider or a tool
+		old, now := cmp.Or(c.OldCommit, c.Old), cmp.Or(c.NewCommit, c.New)
+		if address := source.ComparisonURL(old, now); address != "" {
+			repository, _, _ := strings.Cut(strings.TrimPrefix(address, "https://"), "/compare/")
+			links = append(links, fmt.Sprintf("[`%s`: `%.12s` → `%.12s`](%s)", strings.TrimSuffix(repository, "/-"), old, now, address))
+		}
+	}
+	slices.Sort(links)
+	return slices.Compact(links)
+}
+
+// withLinks adds a list of as many links as fit the summary.
+func withLinks(text []byte, links []string) []byte {
+	heading := "\nCompare the commits:\n\n"
+	for _, link := range links {
+		if len(text)+len(link) > maxSummary {
+			break
+		}
+		text, heading = fmt.Appendf(text, "%s* %s\n", heading, link), ""
 	}
 	return text
 }

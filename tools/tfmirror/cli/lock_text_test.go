@@ -82,3 +82,31 @@ func TestPathsOutsideTheWorkspaceStayWhole(t *testing.T) {
 		t.Errorf("%s became %s", foreign, got)
 	}
 }
+
+func TestComparisonLinks(t *testing.T) {
+	old, now := strings.Repeat("a", 40), strings.Repeat("b", 40)
+	for source, want := range map[string]string{
+		"git::https://github.com/acme/net.git?ref=main":           "github.com/acme/net",
+		"git::ssh://git@github.com/acme/net.git?depth=1&ref=main": "github.com/acme/net",
+		"git::ssh://git@ssh.github.com:443/acme/net":              "github.com/acme/net",
+		"git::https://jo@gitlab.com/acme/infra/net.git?other=1":   "gitlab.com/acme/infra/net/-",
+		"git::ssh://git@gitlab.example.com:2222/acme/net.git":     "gitlab.example.com/acme/net/-",
+		"git::https://github.example.com:8443/acme/net.git":       "github.example.com:8443/acme/net",
+		"git::https://jo:made-up@github.com/acme/net.git":         "github.com/acme/net",
+		"git::https://gitlab.com/acme/net.git?private_token=x":    "gitlab.com/acme/net/-",
+		"git::https://git.example.com/acme/net.git":               "",
+		"git::https://github.com/acme/net)[x](y.git":              "",
+		"git::https://github.com/acme/../other/net.git":           "",
+		"https://github.com/acme/net/archive/refs/heads/main.zip": "",
+		"registry.terraform.io/acme/net/aws":                      "",
+	} {
+		change := resolution.Change{Action: resolution.Moved, Source: source, Old: old, New: now}
+		_, got, _ := strings.Cut(strings.Join(comparisonLinks([]resolution.Change{change, change}, provider.Terraform), ""), "](")
+		if want != "" {
+			want = "https://" + want + "/compare/" + old + "..." + now + ")"
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", source, got, want)
+		}
+	}
+}
