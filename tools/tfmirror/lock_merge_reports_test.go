@@ -66,7 +66,7 @@ func TestMergeNamesTheVersionsThatDiffer(t *testing.T) {
 			})
 			w.conflict("merge", "main")
 			w.take(side, bazelLock)
-			w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"(ours: 1.2.0, theirs: 1.1.0)": 2, "(ours: 1.0.0, theirs: 1.1.0)": 2})
+			w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"(ours: 1.2.0, theirs: 1.1.0)": 2, "(ours: ": 2})
 			report := w.lockMerge()
 			w.expectSame("versions that differ", []string{
 				"dev net 1.2.0 1.1.0 1.2.0", "dev widget 1.2.0 1.1.0 1.2.0", "qa net 1.0.0 1.1.0 1.1.0", "qa widget 1.0.0 1.1.0 1.1.0",
@@ -76,6 +76,22 @@ func TestMergeNamesTheVersionsThatDiffer(t *testing.T) {
 			w.expectSame("versions that differ after the commit", 0, len(w.lockMerge().Merge))
 		})
 	}
+}
+
+func TestMergeIsSilentWhereOnlyOneSideHasChanged(t *testing.T) {
+	w := newThreeStageTeam(t)
+	w.diverge(func() {
+		w.publishWidgetAndNet("1.1.0")
+		w.lock(0, "--upgrade", "--root=//qa")
+	}, func() {
+		w.publishWidgetAndNet("1.2.0")
+		w.lock(0, "--upgrade", "--root=//dev")
+	})
+	w.conflict("merge", "main")
+	w.take("--ours", bazelLock)
+	w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"ours": 0, "sides": 0})
+	w.git("checkout", "HEAD", "--", "qa") // this loses their upgrade
+	w.expectMentions(w.lock(0), map[string]int{"1.0.0 is locked (ours: 1.0.0, theirs: 1.1.0)": 2, "(ours: ": 2})
 }
 
 // The two files come from different sides, so the run writes an entry for a version that does not change.

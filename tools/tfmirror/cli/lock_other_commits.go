@@ -16,8 +16,9 @@ import (
 
 // This file has the parts of a lock's report that compare it with HEAD and with the sides of a merge.
 
-// describeSides says which version has won wherever the sides of a merge differ. It names every directory, since prod may be among them.
+// describeSides says which version has won wherever the sides of a merge disagree. It names every directory, since prod may be among them.
 func describeSides(disputed []resolution.Disputed, tool provider.Tool) []string {
+	disputed = slices.DeleteFunc(slices.Clone(disputed), func(d resolution.Disputed) bool { return !d.NeedsReview() })
 	if len(disputed) == 0 {
 		return nil
 	}
@@ -27,7 +28,7 @@ func describeSides(disputed []resolution.Disputed, tool provider.Tool) []string 
 			shortVersion(d.Source, d.Locked), shortVersion(d.Source, d.Ours), shortVersion(d.Source, d.Theirs))
 		roots[text] = append(roots[text], cmp.Or(pin.LockDirOf(d.Root), "the mirror"))
 	}
-	lines := []string{"Versions that differ between the sides of the merge:"}
+	lines := []string{"Versions on which the sides of the merge disagree:"}
 	for _, text := range slices.Sorted(maps.Keys(roots)) {
 		dirs := slices.Compact(slices.Sorted(slices.Values(roots[text])))
 		if line := "  " + strings.Join(dirs, ", ") + ": " + text; len(dirs) == 1 || len(line) <= 120 {

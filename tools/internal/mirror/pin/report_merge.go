@@ -33,7 +33,8 @@ func (rp Report) Disputed(m Mirror, facts fact.Facts) []resolution.Disputed {
 		return nil
 	}
 	ours, theirs := rp.Merge.Ours, rp.Merge.Theirs
-	all := resolution.Disputes(rp.compareWithSide(ours, m, facts), rp.compareWithSide(theirs, m, facts))
+	base := rp.compareWithSide(rp.Merge.Base, m, facts)
+	all := resolution.Disputes(base, rp.compareWithSide(ours, m, facts), rp.compareWithSide(theirs, m, facts))
 	return slices.DeleteFunc(all, func(d resolution.Disputed) bool {
 		return isDirectory(d.Root) && (ours.lacks(d.Root) || theirs.lacks(d.Root))
 	})

@@ -12,9 +12,17 @@ type Disputed struct {
 	Root   string       `json:"root"`
 	Kind   fact.Subject `json:"kind"`
 	Source string       `json:"source"`
+	Base   string       `json:"base"` // empty if both sides have added the dependency
 	Ours   string       `json:"ours"`
 	Theirs string       `json:"theirs"`
 	Locked string       `json:"locked"` // after the merge
+}
+
+// NeedsReview reports whether the merge has discarded a side's change. That is so if both sides have changed the version, or if the only
+// change has not been locked, as when the user has kept the other side's file.
+func (d Disputed) NeedsReview() bool {
+	isDiscarded := func(version string) bool { return version != d.Base && version != d.Locked }
+	return isDiscarded(d.Ours) || isDiscarded(d.Theirs)
 }
 
 // Side has the resolutions of one side of a merge and of the result. Both may omit a package that is the same in the two.
@@ -37,8 +45,8 @@ func (s Side) versions() map[site]string {
 }
 
 // Disputes compares the sides of a merge. The result is in the order of the roots and sources.
-func Disputes(ours, theirs Side) (all []Disputed) {
-	inOurs, inTheirs := ours.versions(), theirs.versions()
+func Disputes(base, ours, theirs Side) (all []Disputed) {
+	inBase, inOurs, inTheirs := base.versions(), ours.versions(), theirs.versions()
 	for _, d := range slices.Concat(ours.After, theirs.After) {
 		had := func(versions map[site]string) string {
 			if version, isListed := versions[siteOf(d)]; isListed {
@@ -47,12 +55,12 @@ func Disputes(ours, theirs Side) (all []Disputed) {
 			return d.Version
 		}
 		if a, b := had(inOurs), had(inTheirs); a != "" && b != "" && a != b {
-			all = append(all, Disputed{Root: d.Root, Kind: d.Kind, Source: d.Source, Ours: a, Theirs: b, Locked: d.Version})
+			all = append(all, Disputed{Root: d.Root, Kind: d.Kind, Source: d.Source, Base: had(inBase), Ours: a, Theirs: b, Locked: d.Version})
 		}
 	}
 	slices.SortFunc(all, func(a, b Disputed) int {
 		return cmp.Or(cmp.Compare(a.Root, b.Root), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Ours, b.Ours),
-			cmp.Compare(a.Theirs, b.Theirs), cmp.Compare(a.Locked, b.Locked))
+			cmp.Compare(a.Theirs, b.Theirs), cmp.Compare(a.Locked, b.Locked), cmp.Compare(a.Base, b.Base))
 	})
 	return slices.Compact(all)
 }
