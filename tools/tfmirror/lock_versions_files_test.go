@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
@@ -235,6 +236,20 @@ func TestCommittedCopyGetsTheNewID(t *testing.T) {
 			w.expect("eu", "net:1.0.0 widget:1.0.0")
 		})
 	}
+}
+
+// One commit has both directories, so only the path tells which is the copy.
+func TestHexadecimalIDStaysWithTheOriginal(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 1.0")
+	w.lock(0)
+	id := tfversions.HexadecimalID("prod")
+	w.replace("prod/"+tfversions.FileName, w.recordOf("prod").ID, id)
+	w.must(os.CopyFS(w.path("eu"), os.DirFS(w.path("prod"))))
+	w.commit()
+	w.relock()
+	w.expectSame("the id of prod", id, w.recordOf("prod").ID)
+	w.expectSame("the letters in the id of eu", "", strings.Trim(w.recordOf("eu").ID, "0123456789"))
 }
 
 func TestCommittedConflictIsReported(t *testing.T) {

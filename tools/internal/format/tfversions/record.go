@@ -8,7 +8,9 @@ package tfversions
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -139,14 +141,21 @@ func (r *Record) Parts() Blocks {
 func (r *Record) IsEmpty() bool { return r == nil || !r.IsUnlocked && len(r.Parts()) == 0 }
 
 // NewID returns the id of a directory that has had none. It derives from the path, so two people who lock one directory write the same
-// file.
+// file. It has only decimal digits, because a spelling checker finds words in hexadecimal ones, and readers take those for a checksum.
 func NewID(dir string, isTaken func(id string) bool) string {
 	for attempt := 0; ; attempt++ {
-		sum := sha256.Sum256([]byte(dir + "\n" + strconv.Itoa(attempt)))
-		if id := hex.EncodeToString(sum[:4]); !isTaken(id) {
+		if id := fmt.Sprintf("%08d", binary.BigEndian.Uint64(hashOfPath(dir, attempt))%100_000_000); !isTaken(id) {
 			return id
 		}
 	}
+}
+
+// HexadecimalID returns the id that a directory got first while ids were hexadecimal. Stored files still have those.
+func HexadecimalID(dir string) string { return hex.EncodeToString(hashOfPath(dir, 0)[:4]) }
+
+func hashOfPath(dir string, attempt int) []byte {
+	sum := sha256.Sum256([]byte(dir + "\n" + strconv.Itoa(attempt)))
+	return sum[:]
 }
 
 // Of returns the blocks of a source.

@@ -52,8 +52,9 @@ func TestNewID(t *testing.T) {
 	isFree := func(string) bool { return false }
 	first := NewID("live/prod", isFree)
 	equal(t, NewID("live/prod", isFree), first)
+	equal(t, HexadecimalID("stacks/app"), "fb131614") // as d6125599 has written it
 	for _, other := range []string{NewID("live/dev", isFree), NewID("live/prod", func(id string) bool { return id == first })} {
-		if other == first || !validID.MatchString(other) {
+		if other == first || !validID.MatchString(other) || strings.Trim(other, "0123456789") != "" {
 			t.Errorf("got %q beside %q", other, first)
 		}
 	}

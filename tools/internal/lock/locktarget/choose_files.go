@@ -109,7 +109,7 @@ func isCopyOf(ctx context.Context, g gathered, dir, original, id string) bool {
 		text, _ := edits[len(edits)-1].Read(ctx, fileOf(first))
 		return bytes.Contains(text, []byte(id))
 	}
-	isDerived := tfversions.NewID(original, func(string) bool { return false }) == id
+	isDerived := tfversions.NewID(original, func(string) bool { return false }) == id || tfversions.HexadecimalID(original) == id
 	return hadItBefore(original, dir) || isDerived && !hadItBefore(dir, original)
 }
 

@@ -29,13 +29,13 @@ func (x *Index) Book() tfversions.Book {
 	return book
 }
 
-// newRecord gives a directory the id that its first file gets, so that a report pairs the two even after a rename.
+// newRecord gives a directory the id that its first file gets, so that a report pairs the two even after a rename. The id is
+// hexadecimal, because an earlier release may have written that file on the other side of a merge.
 func newRecord(dir string, blocks tfversions.Blocks) *tfversions.Record {
 	if len(blocks) == 0 {
 		return nil
 	}
-	id := tfversions.NewID(dir, func(string) bool { return false })
-	return &tfversions.Record{ID: id, Role: tfversions.Directory, Blocks: blocks.Normal()}
+	return &tfversions.Record{ID: tfversions.HexadecimalID(dir), Role: tfversions.Directory, Blocks: blocks.Normal()}
 }
 
 func (x *Index) blocksFor(dir string, needs []Need) (blocks tfversions.Blocks) {
