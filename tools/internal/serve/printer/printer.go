@@ -32,6 +32,17 @@ var prefixes = [...]string{
 type Printer struct {
 	Stdout, Stderr io.Writer
 	Least          Severity // less important messages are omitted
+
+	// IsStderrForErrors says that the caller labels each line of standard error as an error. Notes and warnings then go to Stdout.
+	IsStderrForErrors bool
+}
+
+// Stream returns where messages of a severity go.
+func (p *Printer) Stream(severity Severity) io.Writer {
+	if severity == Progress || p.IsStderrForErrors && severity < Error {
+		return p.Stdout
+	}
+	return p.Stderr
 }
 
 // Shows reports whether messages of a severity are printed.
@@ -42,9 +53,5 @@ func (p *Printer) Print(severity Severity, format string, args ...any) {
 	if !p.Shows(severity) {
 		return
 	}
-	stream := p.Stderr
-	if severity == Progress {
-		stream = p.Stdout
-	}
-	fmt.Fprintln(stream, prefixes[severity]+printable.Lines(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(p.Stream(severity), prefixes[severity]+printable.Lines(fmt.Sprintf(format, args...)))
 }
