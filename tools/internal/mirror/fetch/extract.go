@@ -31,21 +31,17 @@ func IsProvider(program string) bool { return strings.HasPrefix(program, Provide
 // repository must not depend on which of the two has filled it, so Extract takes only archives that both read in the same way, and
 // whose files are executable if their names begin with program. After an error, the caller removes the directory.
 func Extract(program, zipPath, dir string) (provider.Hash, error) {
-	file, err := os.Open(zipPath)
+	archive, err := zip.OpenReader(zipPath)
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return provider.Hash{}, err
-	}
-	return ExtractFrom(program, file, info.Size(), dir)
+	defer archive.Close()
+	return extract(program, &archive.Reader, dir)
 }
 
-// ExtractFrom is Extract for an open archive, which need not be verified yet. It reads the table of contents, and then the entries in its
-// order, one read at a time.
-func ExtractFrom(program string, content io.ReaderAt, size int64, dir string) (provider.Hash, error) {
+// ExtractUnverified is Extract for an open archive whose checksum is compared afterwards. So it has the limits of Unpack. It reads the
+// table of contents, and then the entries in that order, one read at a time.
+func ExtractUnverified(program string, content io.ReaderAt, size int64, dir string) (provider.Hash, error) {
 	archive, err := zip.NewReader(content, size)
 	if err != nil {
 		return provider.Hash{}, err
@@ -53,6 +49,10 @@ func ExtractFrom(program string, content io.ReaderAt, size int64, dir string) (p
 	if err := checkLimits(archive.File); err != nil {
 		return provider.Hash{}, err
 	}
+	return extract(program, archive, dir)
+}
+
+func extract(program string, archive *zip.Reader, dir string) (provider.Hash, error) {
 	archive.RegisterDecompressor(zip.Deflate, func(r io.Reader) io.ReadCloser { return flate.NewReader(bufio.NewReaderSize(r, chunkSize)) })
 	for _, entry := range archive.File {
 		isProgram := strings.HasPrefix(path.Clean(entry.Name), program)

@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"golang.org/x/mod/sumdb/dirhash"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 func TestExtract(t *testing.T) {
@@ -28,6 +31,18 @@ func TestExtract(t *testing.T) {
 	}
 	if h1, err := dirhash.HashDir(dir, "", dirhash.Hash1); err != nil || hash.String() != h1 {
 		t.Errorf("got %s, want %s: %v", hash, h1, err)
+	}
+}
+
+func TestOnlyAnUnverifiedArchiveHasALimit(t *testing.T) {
+	archive := writeZip(t, entry{name: executable, content: "a", change: func(h *zip.FileHeader) {
+		h.UncompressedSize64 = provider.MaxUnpacked + 1
+	}})
+	content, verified, unverified := strings.NewReader(fsutil.Load(archive)), t.TempDir(), t.TempDir()
+	_, _ = Extract("tool", archive, verified) // it fails at the end of the entry, which is shorter than it says
+	_, err := ExtractUnverified("tool", content, content.Size(), unverified)
+	if err == nil || len(files(t, unverified)) != 0 || len(files(t, verified)) != 1 {
+		t.Errorf("got %v and %q, and %q from the verified archive; want a file only from that", err, files(t, unverified), files(t, verified))
 	}
 }
 

@@ -30,7 +30,7 @@ func extractOnce(ctx context.Context, program string, archive candidate, dir str
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	hash, err := fetch.ExtractFrom(program, content, content.size, dir)
+	hash, err := fetch.ExtractUnverified(program, content, content.size, dir)
 	if err != nil {
 		return provider.Hash{}, err
 	}
