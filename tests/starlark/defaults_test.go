@@ -83,7 +83,6 @@ func TestGeneratedFileCountsBesideMirror(t *testing.T) {
 		}
 		same(t, name+": mirror_json", c.mirrorJSON, manifest["mirror_json"])
 		same(t, name+": gathered", c.gathered, gathered)
-		same(t, name+": inputs", any(l{"MODULE.bazel.lock", "providers.json"}), e.hub()["inputs"])
 	}
 	typo := fakebazel.Files{"/ws/providers.json": "[\n" + line + ",\n]"}
 	fails(t, (&evaluation{t: t, tag: m{"mirror": l{widgetSource}}, files: typo, parses: true}).try(), "line 3")
@@ -141,12 +140,4 @@ func TestManifestNamesEntryFiles(t *testing.T) {
 		}}},
 	}}).run()
 	same(t, "entry_files", []any{"infra/a.json", "b.json"}, e.hub()["manifest"].(m)["entry_files"])
-}
-
-func TestHubNamesItsInputsOnlyWithFacts(t *testing.T) {
-	t.Parallel()
-	for noFacts, want := range map[bool][]any{false: {"MODULE.bazel.lock", "infra/a.json"}, true: {}} {
-		e := (&evaluation{t: t, noFacts: noFacts, tag: m{"mirror_json": fakebazel.Label("@@//infra:a.json")}}).run()
-		same(t, "inputs", want, e.hub()["inputs"])
-	}
 }

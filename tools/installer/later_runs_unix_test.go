@@ -31,9 +31,9 @@ func (f *fixture) expectSwitched(former, locked string) {
 	f.equal("names "+locked, true, strings.Contains(run(), " "+locked+" "))
 	f.equal("inside with_mirror", run(), run(shortcommand.WorkspaceVariable+"="+f.dir))
 	f.equal("after the Tab key", "", run("COMP_LINE="+former))
-	f.equal("commands", []string{"terraform", "tflock", "tofu"}, f.shortCommands())
+	f.equal("commands", []string{"terraform", "tflock", "tofu", "with_mirror"}, f.shortCommands())
 
-	working := shortCommand(locked, "@tf_toolchains//:with_mirror_on_demand")
+	working := shortCommand(locked)
 	f.equal("the script of "+locked, string(working.content), f.files()[working.name])
 }
 
@@ -47,13 +47,13 @@ func TestSwitchOfToolLeavesAFailingScript(t *testing.T) {
 
 	f.must(os.Remove(f.scriptOf("tofu")))
 	f.install()
-	f.equal("commands after a deletion", []string{"terraform", "tflock"}, f.shortCommands())
+	f.equal("commands after a deletion", []string{"terraform", "tflock", "with_mirror"}, f.shortCommands())
 }
 
 func TestRepositoryOfOpenTofuGetsNoScriptForTerraform(t *testing.T) {
 	f := newFixture(t, nil)
 	f.install("--tofu")
-	f.equal("commands", []string{"tflock", "tofu"}, f.shortCommands())
+	f.equal("commands", []string{"tflock", "tofu", "with_mirror"}, f.shortCommands())
 }
 
 func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
@@ -70,7 +70,7 @@ func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
 			f.write(f.dir, files{"live/terragrunt.stack.hcl": ""})
 			f.write(f.dir, generated)
 			f.install()
-			f.equal("commands", []string{"terraform", "terragrunt", "tflock"}, f.shortCommands())
+			f.equal("commands", []string{"terraform", "terragrunt", "tflock", "with_mirror"}, f.shortCommands())
 			f.equal("Git takes generated files", false, slices.ContainsFunc(f.tracked(), func(name string) bool {
 				_, isGenerated := generated[name]
 				return isGenerated

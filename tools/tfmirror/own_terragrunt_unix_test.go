@@ -75,8 +75,8 @@ func TestWrapperNamedTerragruntRunsOnce(t *testing.T) {
 			l.env = append(l.env, "BUILD_WORKSPACE_DIRECTORY="+l.dir, "TOP="+top, "SCRIPT="+script)
 
 			// Like the installer's script, this one only hands over inside with_mirror.
-			answer, _ := l.run(0, "--env=function")
-			l.script(script, answer+`[ -n "$TFMIRROR_WORKSPACE" ] || { export_variables; export TFMIRROR_SCRIPT=terragrunt; }`+"\n"+
+			answer, _ := l.run(0, "--env=sh")
+			l.script(script, `[ -n "$TFMIRROR_WORKSPACE" ] || { `+answer+"export TFMIRROR_SCRIPT=terragrunt; }\n"+
 				`exec "${TFMIRROR_PATH##*:}/terragrunt" "$@"`)
 
 			got := l.shell("PATH=" + shell.Word(path+filepath.Join(top, "system")) + "; " + c.command)

@@ -33,7 +33,8 @@ def _declare(config, tool, version, platform, facts, error):
     tool_repo(name = name, **attributes)
     if _is_served(config, tool):
         tool_archive_repo(name = archive_repo_of(name), **attributes)
-    return {"missing": "", "program": "@{}//:program".format(name)}
+    label = "@{}//:program".format(name)
+    return {"file": program_file(tool.name, platform), "missing": "", "program": label, "sha256": package["sha256"]}
 
 def _declare_downloads(config, facts, errors):
     programs = {}
@@ -86,13 +87,7 @@ def further_program(config, tool, facts, error, programs):
         An element of `further_programs`, as `hub_build` takes them.
     """
     version = selected_tool(tool, facts) or ""
-    described = {}
-    for platform in config.platforms:
-        found = programs[platform] if programs else {"missing": error, "program": None}
-        if found["program"]:
-            file = program_file(tool.name, platform)
-            found = found | {"file": file, "sha256": tool_package(config, tool, version, platform, facts)["sha256"]}
-        described[platform] = found
+    described = programs or {platform: {"missing": error, "program": None} for platform in config.platforms}
     return {"constraint": tool.constraint, "name": tool.name, "programs": described, "version": version}
 
 def other_versions(config, facts, errors, programs):

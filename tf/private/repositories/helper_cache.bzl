@@ -52,9 +52,13 @@ def has_sources(repository_ctx, root, digest):
     result = repository_ctx.download(url = file_urls(repository_ctx.path("scratch/sources")), output = "scratch/copy", allow_fail = True)
     return result.success and result.sha256 == digest
 
-def stamp(attr):
+def _stamp(attr):
     """The Go build ID of a recorded helper."""
     return "tfmirror/{}/{}".format(attr.sources, attr.platform)
+
+def stamp_flags(attr):
+    """The linker's flags for a helper whose sources have the recorded digest. Only such a helper evaluates MODULE.bazel itself."""
+    return "-s -w -X main.sources={} -buildid={}".format(attr.sources, _stamp(attr))
 
 def restore(repository_ctx, program):
     """Takes the recorded helper from the repository cache, a distdir or its URL. Bazel verifies the checksum.
@@ -72,7 +76,7 @@ def restore(repository_ctx, program):
     result = repository_ctx.download(url = urls, output = program, sha256 = attr.sha256, executable = True, allow_fail = True, auth = auth)
 
     # After a bad merge of MODULE.bazel, the checksum can be that of an older helper, which the cache still has.
-    if result.success and stamp(attr) in repository_ctx.read(program, watch = "no"):
+    if result.success and _stamp(attr) in repository_ctx.read(program, watch = "no"):
         return True
     repository_ctx.delete(program)
     return False

@@ -14,7 +14,7 @@ _EXTRAS = {
     "tflint": ("tflint_toolchain_type", "tflint.hcl"),
 }
 
-def _versions_by_flag(versions):
+def versions_by_flag(versions):
     """The flag //tf:version names a version as people write it, or as it was selected."""
     return {"": versions[0][1]} | {selected: selected for _, selected in versions} | dict(versions)
 
@@ -54,7 +54,7 @@ def tool_blocks(hub, tool, versions, programs):
             blocks.append(by_platform(name, targets, otherwise, tags))
         if version and version == first:
             blocks.append(target_text("alias", name = tool, actual = repr(":" + name), tags = tags))
-    for flag, version in _versions_by_flag(versions).items():
+    for flag, version in versions_by_flag(versions).items():
         blocks.append(target_text(
             "config_setting",
             name = "is_version_" + version_name(flag),
@@ -87,7 +87,8 @@ def program_blocks(hub, tool, versions, programs):
     return blocks + _selected_program(hub, "program_archive", _archived, tool, versions, programs)
 
 def _unpacked(program, is_downloaded):
-    return program | {"stamp": program["program"].replace(":program", ":package.json") if is_downloaded else None}
+    stamp = program["program"].replace(":program", ":package.json") if is_downloaded else None
+    return {"missing": program["missing"], "program": program["program"], "stamp": stamp}
 
 def _archived(program, is_downloaded):
     return {"missing": program["missing"], "stamp": archive_stamp_of(program["program"]) if is_downloaded else None}
@@ -106,13 +107,20 @@ def _selected_program(hub, alias, attributes_of, tool, versions, programs):
             blocks.append(by_platform(name, targets, otherwise, MANUAL))
     branches = {
         ":is_version_" + version_name(flag): ":{}/{}".format(alias, version_name(version))
-        for flag, version in _versions_by_flag(versions).items()
+        for flag, version in versions_by_flag(versions).items()
     }
     actual = "select({})".format(repr(branches | {"//conditions:default": ":no_program"}))
     return blocks + [target_text("alias", name = alias, actual = actual, tags = MANUAL)]
 
 def _further_name(program):
     return "further/{}/{}".format(program["name"], version_name(program["version"] or program["constraint"]))
+
+def described_program(program, platform):
+    """An element of `further_programs` for one platform, as the helper's stage.Program reads it."""
+    found = program["programs"][platform]
+    described = {name: found[name] for name in ["file", "missing", "sha256"] if name in found}
+    described |= {"name": program["name"], "version": program["version"]}
+    return described if program["version"] else described | {"constraint": program["constraint"]}
 
 def further_blocks(hub, program):
     """Targets for a program that `with_mirror` and the bundle have besides the default terraform or tofu.
@@ -127,14 +135,11 @@ def further_blocks(hub, program):
     name, blocks = _further_name(program), []
     for platform, found in program["programs"].items():
         label = found["program"]
-        described = {"missing": found["missing"], "name": program["name"], "version": program["version"]}
-        if not program["version"]:
-            described["constraint"] = program["constraint"]
         blocks.append(target_text(
             "tf_further_program",
             name = "{}/{}".format(name, platform),
             archive_stamp = archive_stamp_of(label) if label else None,
-            described = json.encode(described | ({"file": found["file"], "sha256": found["sha256"]} if label else {})),
+            described = json.encode(described_program(program, platform)),
             stamp = label.replace(":program", ":package.json") if label else None,
             tags = MANUAL,
         ))

@@ -218,7 +218,7 @@ def archive_stamp_of(label):
     return archive_repo_of(label.partition("//")[0]) + "//:package.json"
 
 def keep_archive(repository_ctx, sha256):
-    """Completes a repository that has only `ARCHIVE`, for a bundle.
+    """Completes a repository that has only `ARCHIVE`, for a bundle or a short command.
 
     Args:
         repository_ctx: the context of the repository.
@@ -230,7 +230,7 @@ def keep_archive(repository_ctx, sha256):
     repository_ctx.file("package.json", json.encode({"sha256": sha256}) + "\n", executable = False)
     repository_ctx.file("BUILD.bazel", 'exports_files(["package.json"])\n', executable = False)
 
-    # From the cache of repository contents, it would arrive without filling the download cache, which a thin bundle needs.
+    # From the cache of repository contents, it would arrive without filling the download cache, which the short commands need.
     return repo_metadata(repository_ctx, reproducible = False)
 
 def _title(attr):

@@ -89,6 +89,7 @@ type environment struct {
 	afterWrite     func()            // is called between the writes of a lock; may be nil
 	foreground     func(bool)        // is told whether another program has the terminal
 	stops          process.Stops     // the signals that have arrived
+	sources        string            // the digest of the sources of this program; may be empty
 	paths          workspacePaths    // for messages
 }
 
@@ -176,8 +177,8 @@ func runCommand(ctx context.Context, env *environment) error {
 	if len(env.args) > 2 && env.args[1] == params.StartedAs {
 		env.args = env.args[2:]
 	}
-	if len(env.args) > 1 && env.args[1] == shortcommand.RepeatFlag {
-		return env.repeatRun(ctx)
+	if len(env.args) > 1 && env.args[1] == shortcommand.Flag {
+		return env.runShortCommand(ctx)
 	}
 	target, err := params.Find(env.args[0], os.Getenv)
 	if err != nil {

@@ -18,8 +18,18 @@ import (
 // Bazel overwrites the lockfile in place, so a full disk cuts it off. What is lost was in the file before that command: in Git's index, or
 // in what lock or sync has written since.
 
-// cutOffSuffix names the file to which tools/installer/short_command.sh has moved such a lockfile, so that Bazel can start.
-const cutOffSuffix = ".cut-off"
+// CutOffSuffix names the file to which tools/installer/short_command.sh has moved such a lockfile, so that Bazel can start.
+const CutOffSuffix = ".cut-off"
+
+// IsRepairInterrupted reports whether tflock has moved a lockfile aside, and nothing has written it since. The script asks likewise.
+func IsRepairInterrupted(path string) bool {
+	aside, err := os.Stat(path + CutOffSuffix)
+	if err != nil {
+		return false
+	}
+	present, err := os.Stat(path)
+	return err != nil || !present.ModTime().After(aside.ModTime())
+}
 
 // spareFile, in the output base, has the result of indexEntry, a NUL, and the lockfile as lock or sync has last left it.
 const spareFile = "tfmirror_spare_lockfile"
@@ -41,7 +51,7 @@ func indexEntry(ctx context.Context, path string) string {
 
 // Repair writes the lockfile from the one that tflock has moved aside, if there is one. executable is that of the lock target.
 func Repair(ctx context.Context, executable, path string) (isRepaired bool, err error) {
-	cutOff, err := os.ReadFile(path + cutOffSuffix)
+	cutOff, err := os.ReadFile(path + CutOffSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	} else if err != nil {
@@ -56,7 +66,7 @@ func Repair(ctx context.Context, executable, path string) (isRepaired bool, err 
 	if err != nil {
 		return false, err
 	}
-	return true, os.Remove(path + cutOffSuffix)
+	return true, os.Remove(path + CutOffSuffix)
 }
 
 // lastWholeFile returns the spare copy, unless the user has staged or restored the lockfile since, or has switched to another one. It skips

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/lock/tgunits"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -15,7 +16,9 @@ import (
 // templateReader returns tgunits.Options.ReadTemplate.
 func (co checkout) templateReader(ctx context.Context) func(fact.Module, string) (*fact.Template, error) {
 	shelf := module.Shelf{Tool: co.Lock.Request.Tool, Facts: co.facts, Source: co.Lock.Source}
-	shelf.Cached = func(sha256 string) []string { return bazel.CachedArchives(co.Executable, co.dir, sha256) }
+	shelf.Cached = func(sha256 string) []string {
+		return bazel.CachedArchives(co.Executable, bazelrc.Read(co.dir, func(string) {}).RepositoryCaches(), sha256)
+	}
 	return func(call fact.Module, digest string) (*fact.Template, error) {
 		return co.texts.Read(ctx, shelf, call, digest)
 	}

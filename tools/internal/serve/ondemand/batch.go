@@ -12,6 +12,9 @@ import (
 // Forecast returns what a command is about to ask for, one package after another.
 type Forecast func() ([]stage.RemoteModule, []stage.Package)
 
+// repositoriesFunc returns the repositories that have the result of a Forecast.
+type repositoriesFunc func([]stage.RemoteModule, []stage.Package) []repository
+
 // batch is the one Bazel command that fetches a forecast.
 type batch struct {
 	forecast Forecast
@@ -28,9 +31,9 @@ func (f *Fetcher) Expect(forecast Forecast) {
 }
 
 // fetchMissing does not retry what the batch has failed to fetch, so that a silent server is awaited only once.
-func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, out *printer.Printer) error {
+func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, expected repositoriesFunc, out *printer.Printer) error {
 	if b := f.batch; b != nil {
-		b.once.Do(func() { b.result = f.start(ctx, f.withForecast(missing, b.forecast), out) })
+		b.once.Do(func() { b.result = f.start(ctx, withForecast(missing, expected(b.forecast())), out) })
 		if missing = slices.DeleteFunc(missing, isCurrent); len(missing) == 0 {
 			return ctx.Err()
 		}
@@ -41,12 +44,7 @@ func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, out *p
 	return f.start(ctx, missing, out).report()
 }
 
-func (f *Fetcher) withForecast(missing []repository, forecast Forecast) []repository {
-	modules, packages := forecast()
-	expected := ofPackages(packages)
-	for _, m := range modules {
-		expected = append(expected, f.ofModule(m, &moduleStamp{}))
-	}
+func withForecast(missing, expected []repository) []repository {
 	all := slices.Clone(missing)
 	for _, r := range expected {
 		if !r.isIn(all) && !r.isCurrent() {

@@ -1,50 +1,98 @@
 package ondemand
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// build runs a Bazel that never writes MODULE.bazel.lock, and returns its output. Error mode comes first, because without the lockfile
+// build fetches the repositories of some labels, and returns Bazel's output.
+func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Printer) (string, error) {
+	return f.run(ctx, "build", slices.Concat([]string{"--nobuild"}, f.BuildFlags, labels), out)
+}
+
+// refetch downloads the archives of repositories that Bazel has already.
+func (f *Fetcher) refetch(ctx context.Context, all []repository, out *printer.Printer) error {
+	args := []string{"--force"}
+	for _, r := range all {
+		args = append(args, "--repo=@@"+r.name)
+	}
+	_, err := f.run(ctx, "fetch", args, out)
+	return err
+}
+
+// run runs a Bazel that never writes MODULE.bazel.lock, and returns its output. Error mode comes first, because without the lockfile
 // Bazel queries its own registry. That mode fails if any part of the file is outdated, which must not stop a fetch: the extension reads
 // its facts in every mode, and the caller compares the checksums.
-func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Printer) (string, error) {
-	output, err := f.buildIn(ctx, "error", labels, out)
+func (f *Fetcher) run(ctx context.Context, name string, args []string, out *printer.Printer) (string, error) {
+	output, err := f.runIn(ctx, "error", name, args, out)
 	if err != nil && strings.Contains(output, "--lockfile_mode=update") {
-		return f.buildIn(ctx, "off", labels, out)
+		return f.runIn(ctx, "off", name, args, out)
 	}
 	return output, err
 }
 
-func (f *Fetcher) buildIn(ctx context.Context, lockfileMode string, labels []string, out *printer.Printer) (string, error) {
-	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup}
+func (f *Fetcher) runIn(ctx context.Context, lockfileMode, name string, args []string, out *printer.Printer) (string, error) {
 	const showCauses = "--ui_event_filters=+debug,+warning" // .bazelrc may hide them, and the user's flags do not reach this command
-	args := []string{"--nobuild", "--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}
-	cmd := runner.Command(ctx, "build", slices.Concat(args, f.BuildFlags, labels)...)
-	cmd.ExtraFiles = closedDescriptors()
+	cmd := f.command(ctx, nil, name, slices.Concat([]string{"--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}, args)...)
 	output := &watchedOutput{out: out}
 	cmd.Stdout, cmd.Stderr = output, output
 	err := cmd.Run()
+	if errors.Is(err, exec.ErrNotFound) {
+		err = errors.New("bazel is not on PATH. Install Bazelisk (https://github.com/bazelbuild/bazelisk), or set BAZEL to its path")
+	}
 	return output.text.String(), err
 }
 
-// IsBusy reports whether another command has Bazel's server.
+func (f *Fetcher) command(ctx context.Context, startup []string, name string, args ...string) *exec.Cmd {
+	runner := bazel.Runner{Client: cmp.Or(f.Client, os.Getenv("BAZEL"), "bazel"), Workspace: f.Workspace}
+	runner.Startup = slices.Concat(f.Startup, startup)
+	cmd := runner.Command(ctx, name, args...)
+	cmd.ExtraFiles = closedDescriptors()
+	return cmd
+}
+
+// foundExternal has the results of findExternal, by workspace.
+var foundExternal sync.Map
+
+// external returns the directory of the repositories, or "" if it is unknown.
+func (f *Fetcher) external() string {
+	found, _ := foundExternal.Load(f.Workspace)
+	dir, _ := found.(string)
+	return cmp.Or(f.External, dir)
+}
+
+// findExternal asks Bazel for that directory, unless it is known. It reports whether that has told anything new.
+func (f *Fetcher) findExternal(ctx context.Context) bool {
+	if f.external() != "" {
+		return false
+	}
+	output, err := f.command(ctx, nil, "info", "output_base").Output()
+	lines := strings.Split(strings.TrimSpace(string(output)), "\n") // a script around Bazel may print its own lines first
+	if err == nil {
+		foundExternal.Store(f.Workspace, filepath.Join(lines[len(lines)-1], "external"))
+	}
+	return err == nil
+}
+
+// IsBusy reports whether another command has Bazel's server. While the output base is unknown, asking may start one.
 func (f *Fetcher) IsBusy(ctx context.Context) bool {
-	if f == nil || !fsutil.Exists(filepath.Join(filepath.Dir(f.External), "server", "server.pid.txt")) { // asking would start a server
+	if f == nil || f.External != "" && !fsutil.Exists(filepath.Join(filepath.Dir(f.External), "server", "server.pid.txt")) {
 		return false
 	}
 	const lockIsHeld = 9
-	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: append(slices.Clone(f.Startup), "--noblock_for_lock")}
-	cmd := runner.Command(ctx, "version")
-	cmd.ExtraFiles = closedDescriptors()
+	cmd := f.command(ctx, []string{"--noblock_for_lock"}, "version")
 	return cmd.Run() != nil && cmd.ProcessState.ExitCode() == lockIsHeld
 }
 

@@ -1,5 +1,5 @@
 // Package ondemand has Bazel fetch providers and modules when an init needs them, under //tf:on_demand. with_mirror then depends on
-// none of them, and its index names their repositories.
+// none of them, and its index names their repositories. The short commands have Bazel fetch only archives; see Stored.
 package ondemand
 
 import (
@@ -29,18 +29,24 @@ const Flag = "--@rules_tf_mirror//tf:on_demand"
 // stampName is the file that the repository of a provider or a module gets when it is complete.
 const stampName = "package.json"
 
-// Fetcher runs the Bazel that has built with_mirror.
-type Fetcher struct {
-	Client     string            `json:"client"`
-	Workspace  string            `json:"workspace"`
-	Startup    []string          `json:"startup"`
-	BuildFlags []string          `json:"build_flags"`
-	External   string            `json:"external"` // the directory of the repositories
-	Modules    map[string]string `json:"modules"`  // the stamp of each module, by nameOf
+// ErrBusy says that an impatient fetcher would have to wait for another Bazel command.
+var ErrBusy = errors.New("another command has Bazel's server")
 
-	stale  error  // why Bazel must not start
-	advice string // for a failed fetch
-	batch  *batch // nil before Expect
+// Fetcher runs the Bazel that has built with_mirror, or that would.
+type Fetcher struct {
+	Client     string   `json:"client"` // empty if a short command has found none
+	Workspace  string   `json:"workspace"`
+	Startup    []string `json:"startup"`
+	BuildFlags []string `json:"build_flags"`
+	External   string   `json:"external"` // the directory of the repositories; empty unless Bazel has built with_mirror
+	Platform   string   `json:"platform"` // likewise
+
+	Tool stage.Program `json:"tool,omitzero"` // the default version, if Bazel has not unpacked it
+
+	isImpatient bool
+	stale       error  // why Bazel must not start
+	advice      string // for a failed fetch
+	batch       *batch // nil before Expect
 }
 
 // From returns the fetcher for a command in a checkout. stale says why the shell's mirror is outdated there, if it is, and howToRenew how
@@ -58,16 +64,21 @@ func (f *Fetcher) From(checkout string, stale error, howToRenew string) *Fetcher
 	return &other
 }
 
+// Impatient returns a fetcher that fails with ErrBusy instead of waiting for a build. A nil fetcher stays nil.
+func (f *Fetcher) Impatient() *Fetcher {
+	if f == nil {
+		return nil
+	}
+	other := *f
+	other.isImpatient = true
+	return &other
+}
+
 // deferred is the member of an index that tf_served_mirror adds on demand.
 type deferred struct {
-	Packages []struct {
-		stage.Package
-		Repository string
-	}
-	Modules []struct {
-		stage.RemoteModule
-		Repository string
-	}
+	Platform string
+	Packages []stage.Package
+	Modules  []stage.RemoteModule
 }
 
 // Origin is the `bazel run` that has built with_mirror.
@@ -102,28 +113,28 @@ func Open(indexFile string, text []byte, mirror *stage.Mirror, origin Origin) (*
 	outputBase := indexFile[:strings.LastIndex(filepath.ToSlash(indexFile), "/execroot/")]
 	f := &Fetcher{
 		Client: runner.Client, Workspace: origin.Workspace, Startup: runner.Startup, BuildFlags: origin.BuildFlags,
-		External: filepath.Join(outputBase, "external"), Modules: map[string]string{},
+		External: filepath.Join(outputBase, "external"), Platform: index.Deferred.Platform,
 	}
 	mirror.Omitted = nil
 	for _, p := range index.Deferred.Packages {
-		p.Stamp = filepath.Join(f.External, p.Repository, stampName)
-		mirror.Packages = append(mirror.Packages, p.Package)
+		p.Stamp = f.stampOf(p.Repository)
+		mirror.Packages = append(mirror.Packages, p)
 	}
-	for _, m := range index.Deferred.Modules {
-		f.Modules[nameOf(m.RemoteModule)] = filepath.Join(f.External, m.Repository, stampName)
-		mirror.Modules = append(mirror.Modules, m.RemoteModule)
-	}
+	mirror.Modules = append(mirror.Modules, index.Deferred.Modules...)
 	return f, nil
 }
 
-func nameOf(m stage.RemoteModule) string { return strings.TrimSpace(m.Source + " " + m.Version) }
-
 // repository is one that a command needs. Its name may stay when the lock moves, so only its stamp tells whether it is current.
 type repository struct {
-	name      string // for messages
-	stamp     string
+	title     string // for messages
+	name      string // canonical
 	target    string // empty: package
+	stamp     string // empty if the store copies its archive
 	isCurrent func() bool
+
+	// These are set only then.
+	archive  func() (file, sha256 string) // both are empty until the repository has it
+	isStored func() bool                  // the store can do without the repository
 }
 
 func isCurrent(r repository) bool { return r.isCurrent() }
@@ -135,12 +146,12 @@ func isSettled(r repository) bool {
 }
 
 func (r repository) isIn(all []repository) bool {
-	return slices.ContainsFunc(all, func(other repository) bool { return other.stamp == r.stamp })
+	return slices.ContainsFunc(all, func(other repository) bool { return other.name == r.name })
 }
 
 func namesOf(all []repository) (names []string) {
 	for _, r := range all {
-		names = append(names, printable.Line(r.name))
+		names = append(names, printable.Line(r.title))
 	}
 	return names
 }
@@ -152,66 +163,89 @@ func hasChecksum(stampFile, sha256 string) func() bool {
 	}
 }
 
-// StampOf returns the stamp that a program has once it is fetched.
-func (f *Fetcher) StampOf(p stage.Program) string {
-	return filepath.Join(f.External, p.Repository, stampName)
+// stampOf returns the stamp that a repository has once it is fetched, or "" while the output base is unknown.
+func (f *Fetcher) stampOf(name string) string {
+	external := f.external()
+	if external == "" {
+		return ""
+	}
+	return filepath.Join(external, name, stampName)
 }
+
+// StampOf returns the stamp that a program has once it is fetched.
+func (f *Fetcher) StampOf(p stage.Program) string { return f.stampOf(p.Repository) }
 
 // FurtherProgram fetches a program.
 func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error {
-	r := repository{name: p.Name + " " + p.Version, stamp: f.StampOf(p), target: "program", isCurrent: hasChecksum(f.StampOf(p), p.SHA256)}
-	if r.isCurrent() { // every command asks, and must not wait for the fetch of another directory
+	r := repository{title: p.Name + " " + p.Version, name: p.Repository, target: "program", stamp: f.StampOf(p)}
+	if r.isCurrent = hasChecksum(r.stamp, p.SHA256); r.isCurrent() { // every command asks, and must not wait for another directory's fetch
 		return nil
 	}
-	return f.fetch(ctx, []repository{r}, out)
+	return f.fetch(ctx, []repository{r}, f.repositoriesOf, out)
 }
 
 // Packages fetches packages of the mirror.
 func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error {
-	return f.fetch(ctx, ofPackages(packages), out)
+	return f.fetch(ctx, f.repositoriesOf(nil, packages), f.repositoriesOf, out)
 }
 
-func ofPackages(packages []stage.Package) (all []repository) {
+func (f *Fetcher) repositoriesOf(modules []stage.RemoteModule, packages []stage.Package) (all []repository) {
 	for _, p := range packages {
-		all = append(all, repository{name: p.Source + " " + p.Version, stamp: p.Stamp, isCurrent: hasChecksum(p.Stamp, p.SHA256)})
+		r := repository{title: p.Source + " " + p.Version, name: p.Repository, stamp: p.Stamp, isCurrent: hasChecksum(p.Stamp, p.SHA256)}
+		all = append(all, r)
+	}
+	for _, m := range modules {
+		all = append(all, f.ofModule(m))
 	}
 	return all
 }
 
 // Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
 func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error) {
-	var stamp moduleStamp
-	r := f.ofModule(m, &stamp)
-	if err := f.fetch(ctx, []repository{r}, out); err != nil {
+	if err := f.fetch(ctx, []repository{f.ofModule(m)}, f.repositoriesOf, out); err != nil {
 		return m, err
 	}
-	m.Archive = filepath.Join(filepath.Dir(r.stamp), stamp.Archive)
-	m.Package = stamp.Package
-	return m, nil
+	fetched, isFetched := f.fetchedModule(m)
+	if !isFetched {
+		return m, fmt.Errorf("another Bazel command has just removed %s. Run this command again", printable.Line(m.Source))
+	}
+	return fetched, nil
 }
 
-type moduleStamp struct {
-	Archive string
-	Package fact.ModulePackage
+// fetchedModule returns a module as its repository has it, or the zero value.
+func (f *Fetcher) fetchedModule(m stage.RemoteModule) (_ stage.RemoteModule, isFetched bool) {
+	var stamp struct {
+		Archive string
+		Package fact.ModulePackage
+	}
+	file := f.stampOf(m.Repository)
+	if !fsutil.LoadJSON(file, &stamp) || stamp.Package.Content != m.Package.Content || stamp.Package.Subdir != m.Package.Subdir {
+		return stage.RemoteModule{}, false
+	}
+	m.Archive, m.Package = filepath.Join(filepath.Dir(file), stamp.Archive), stamp.Package
+	return m, true
 }
 
-// ofModule returns a repository whose isCurrent leaves what it has read in stamp.
-func (f *Fetcher) ofModule(m stage.RemoteModule, stamp *moduleStamp) repository {
-	file := f.Modules[nameOf(m)]
-	return repository{name: nameOf(m), stamp: file, isCurrent: func() bool {
-		*stamp = moduleStamp{}
-		return fsutil.LoadJSON(file, stamp) && stamp.Package.Content == m.Package.Content && stamp.Package.Subdir == m.Package.Subdir
-	}}
+func (f *Fetcher) ofModule(m stage.RemoteModule) repository {
+	r := repository{title: strings.TrimSpace(m.Source + " " + m.Version), name: m.Repository, stamp: f.stampOf(m.Repository)}
+	r.isCurrent = func() bool {
+		_, isFetched := f.fetchedModule(m)
+		return isFetched
+	}
+	return r
 }
 
 // fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch.
-func (f *Fetcher) fetch(ctx context.Context, needed []repository, out *printer.Printer) error {
-	if needed = slices.DeleteFunc(needed, isSettled); len(needed) == 0 { // the lock's holder may be waiting for someone's build
+func (f *Fetcher) fetch(ctx context.Context, needed []repository, expected repositoriesFunc, out *printer.Printer) error {
+	if needed = slices.DeleteFunc(slices.Clone(needed), isSettled); len(needed) == 0 { // the lock's holder may be waiting for a build
 		return nil
+	}
+	if f.isImpatient && f.stale == nil && slices.ContainsFunc(needed, func(r repository) bool { return !r.isCurrent() }) && f.IsBusy(ctx) {
+		return ErrBusy
 	}
 	// Parallel units hold the lock for a moment each, which is no news. A longer wait is for Bazel.
 	notice := time.AfterFunc(time.Second, func() { out.Print(printer.Note, "waiting for another command that has Bazel fetch packages") })
-	release, err := fsutil.Lock(ctx, f.External, func() {})
+	release, err := fsutil.Lock(ctx, cmp.Or(f.External, filepath.Join(f.Workspace, "external")), func() {})
 	notice.Stop()
 	if err != nil {
 		return err
@@ -223,7 +257,7 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, out *printer.P
 	if f.stale != nil {
 		return f.stale
 	}
-	return f.fetchMissing(ctx, needed, out)
+	return f.fetchMissing(ctx, needed, expected, out)
 }
 
 // result is that of one fetch by Bazel.
@@ -235,11 +269,14 @@ type result struct {
 func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.Printer) result {
 	var labels []string
 	for _, r := range missing {
-		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:"+cmp.Or(r.target, "package"))
+		labels = append(labels, "@@"+r.name+"//:"+cmp.Or(r.target, "package"))
 	}
 	out.Print(printer.Note, "fetching %s", printable.Few(namesOf(missing)))
 	output, err := f.build(ctx, labels, out)
 	failed := slices.DeleteFunc(slices.Clone(missing), isCurrent)
+	if len(failed) > 0 && f.findExternal(ctx) { // the archives have not arrived in a cache that we know
+		failed = slices.DeleteFunc(failed, isCurrent)
+	}
 	if len(failed) == 0 || ctx.Err() != nil {
 		return result{failed, ctx.Err}
 	}

@@ -1,7 +1,6 @@
 package ondemand
 
 import (
-	"path/filepath"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/serve/printer"
@@ -46,7 +45,7 @@ func reasonIn(output string) string {
 
 // partOf returns the output that concerns a failed repository. Bazel's warnings name none, and another may have recovered from its own.
 func partOf(r repository, output string, hasOthers bool) string {
-	_, rest, found := strings.Cut(output, "fetch of repository '"+filepath.Base(filepath.Dir(r.stamp))+"'")
+	_, rest, found := strings.Cut(output, "fetch of repository '"+r.name+"'")
 	if at := strings.Index(rest, "Error in "); hasOthers && found && at >= 0 {
 		line, _, _ := strings.Cut(rest[at:], "\n")
 		return line

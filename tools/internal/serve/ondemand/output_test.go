@@ -5,7 +5,7 @@ import "testing"
 func TestReasonIsThatOfTheFailedPackage(t *testing.T) {
 	const output = "WARNING: Download from https://files.example/m.zip failed\n" +
 		"ERROR: An error occurred during the fetch of repository 'widget':\nError in fail: its checksum differs\n"
-	failed := repository{stamp: "external/widget/package.json"}
+	failed := repository{name: "widget"}
 	for hasOthers, want := range map[bool]string{
 		true: "Error in fail: its checksum differs", false: "Download from https://files.example/m.zip failed",
 	} {

@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/shell"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
 // Program is the helper in one role.
@@ -97,12 +98,18 @@ func isLinkOrCopy(path, helper string) bool {
 }
 
 // interpreter is Bash or none, because dash drops variables such as TF_VAR_db-name and TF_TOKEN_my-host_dev. With -p, Bash reads
-// neither BASH_ENV nor exported functions, but it would change an exported SHELLOPTS.
+// neither BASH_ENV nor exported functions. It changes an exported SHELLOPTS or BASHOPTS, which the script can undo only on Linux.
 func interpreter() string {
-	if runtime.GOOS == "windows" || !fsutil.Exists("/bin/bash") || os.Getenv("SHELLOPTS") != "" {
+	if runtime.GOOS == "windows" || !fsutil.Exists("/bin/bash") || os.Getenv("SHELLOPTS")+os.Getenv("BASHOPTS") != "" {
 		return ""
 	}
 	return "/bin/bash -p"
+}
+
+// CanRunPrograms is false if the user's cache is on a file system that is mounted with noexec.
+func CanRunPrograms() bool {
+	dir, err := PublicDir("bin")
+	return err == nil && allowsScripts(dir)
 }
 
 // allowsScripts is false on a file system that is mounted with noexec, where only a link works.
@@ -131,7 +138,7 @@ for tfmirror_file in %s; do
     exit 1
   fi
 done
-exec %s "$@"
+` + shortcommand.SaveShellOptions + `exec %s "$@"
 `
 
 func (p Program) script(interpreter, helper, path string) string {

@@ -56,6 +56,8 @@ type Package struct {
 	SHA256  string   `json:"sha256"` // of its archive
 	Signed  []string `json:"signed"` // every SHA-256 in the signed checksum file of its version
 
+	Repository string `json:"repository,omitempty"` // Bazel's, if that is fetched on demand
+
 	Built *BuiltPackage `json:"-"` // if so, it has no stamp and no checksums
 }
 
@@ -87,6 +89,7 @@ type RemoteModule struct {
 	Constraints []string           `json:"constraints"` // for which MODULE.bazel.lock selects this version
 	Archive     string             `json:"archive"`
 	Package     fact.ModulePackage `json:"package"`
+	Repository  string             `json:"repository,omitempty"` // as in Package
 }
 
 // RefusedModule says why a call cannot be served.

@@ -34,7 +34,7 @@ type Mirror struct {
 // Open finds the packages beside their stamps, and installs the wrapper. It fails if a package has changed since Bazel unpacked
 // it, because init would accept its hash.
 func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mirror, err error) {
-	if settings.Store == nil { // a link in a restored store may lead anywhere
+	if !settings.IsToolStored() { // a link in a restored store may lead anywhere
 		if settings.Program, err = lastingPath(settings.Program); err != nil {
 			return Mirror{}, err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"rules_tf_mirror/tools/internal/serve/ondemand"
 	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
@@ -24,6 +25,8 @@ type Fetcher interface {
 // Fetcher returns nil if all of the mirror has been fetched.
 func (s Settings) Fetcher() Fetcher {
 	switch {
+	case s.Store != nil && s.OnDemand != nil:
+		return ondemand.Stored{Bazel: s.OnDemand, Store: s.Store}
 	case s.Store != nil:
 		return s.Store
 	case s.OnDemand != nil:
@@ -32,7 +35,7 @@ func (s Settings) Fetcher() Fetcher {
 	return nil
 }
 
-// fetchTool has a bundle unpack the tool. An init does not call it, because fetch unpacks the tool in parallel with the providers.
+// fetchTool has the store unpack the tool. An init does not call it, because fetch unpacks the tool in parallel with the providers.
 func fetchTool(ctx context.Context, c command) error {
 	_, err := fetch(ctx, c, nil)
 	return err
@@ -74,7 +77,7 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 	return packages, nil
 }
 
-// findUnpacked returns the files of a package, and in a bundle their checksum.
+// findUnpacked returns the files of a package, and from a store their checksum.
 func (s Settings) findUnpacked(pkg stage.Package) (unpacked.Package, error) {
 	p, err := unpacked.Find(pkg.Stamp, s.Tool)
 	if s.Store != nil {

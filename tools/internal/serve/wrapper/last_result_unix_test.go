@@ -4,6 +4,7 @@ package wrapper_test
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,16 +15,38 @@ import (
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
-// useLastResult makes the later commands short ones, while a conflict keeps Bazel from reading providers.json.
-func (b *bed) useLastResult() {
+// useShortCommands makes the later commands short ones, for which Bazel has built the target.
+func (b *bed) useShortCommands() {
 	b.Helper()
-	target, saved := b.home+"/with_mirror", b.home+"/saved"
+	target, workspace := b.home+"/with_mirror", filepath.Dir(b.dir)
 	args := slices.DeleteFunc(slices.Clone(b.flags), func(flag string) bool { return flag == "--quiet" }) // which no target has
 	b.must(os.Symlink(testtools.Helper(b.T), target), fsutil.SaveJSON(target+params.Suffix, map[string]any{"args": args}))
-	if r := b.run(b.command(target, "--bazel="+b.home+"/bazel", "--save-run="+saved, "true")); r.Code != 0 {
-		b.Fatalf("cannot save the run: %+v", r)
-	}
-	b.helper, b.flags = target, []string{shortcommand.RepeatFlag, saved, string(shortcommand.IfCurrent), "", "providers.json", os.DevNull, "1"}
+	b.write(workspace+"/.bazelrc", "common --vendor_dir=vendor") // so that no store serves
+	kept := b.home + "/kept"
+	b.helper = target
+	b.flags = []string{shortcommand.Flag, string(shortcommand.Built), workspace, kept, b.home + "/bazel", "", os.DevNull}
+}
+
+// useLastResult is useShortCommands while the lock file is cut off, so that Bazel cannot answer.
+func (b *bed) useLastResult() {
+	b.Helper()
+	b.useShortCommands()
+	b.want(0, "version", "version")
+	b.write("../MODULE.bazel.lock", "{")
+	b.flags[1] = string(shortcommand.Kept)
+}
+
+func TestOnlyAnUrgentCommandDoesWithoutAProviderWhileBazelIsBusy(t *testing.T) {
+	b := onDemandBed(t)
+	b.write("out.tf", `output "it" { value = "applied" }`)
+	b.want(0, "init", "init")
+	b.want(0, "apply", "apply", "-auto-approve")
+	b.useShortCommands()
+	b.must(os.Rename(b.home+"/external/demo_1.0.0", b.home+"/expunged"))
+	b.write(b.home+"/server/server.pid.txt", "")
+	testtools.WriteScript(t, b.home+"/bazel", strings.Replace(fetchingBazel, "\n", "\ncase $* in *noblock*) exit 9;; esac\n", 1))
+	b.wantIn(b.want(0, "hidden-output", "output", "it").Stdout, "applied")
+	b.want(0, "bazel validate", "validate")
 }
 
 func TestLastResultServesAStateAfterAPullOfANewerLockFile(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
@@ -22,31 +23,32 @@ case " $* " in *" --noblock_for_lock "*) ;; *) exit 2;; esac
 [ ! -e "$HOME/busy" ] || exit 9
 `
 
-// newBusyLaptop has saved a run, after which MODULE.bazel has changed and a build has begun. Its Terragrunt runs the script in $HOOK.
-// The function repeats the run for a short command, and returns what the locked program has printed.
-func newBusyLaptop(t *testing.T) (*savedRun, func(code int, command string) string) {
-	t.Parallel()
-	l := newSavedRun(t, "/bin/echo")
-	own := t.TempDir()
-	testtools.WriteScript(t, l.bazel, askedBazel)
+// newBusyClone has Bazel's last result, after which only Bazel can read MODULE.bazel, and a build has begun. Its Terragrunt runs the
+// script in $HOOK. The function runs a short command, and returns what the locked program has printed.
+func newBusyClone(t *testing.T) (*clone, func(code int, command string) string) {
+	l := newClone(t)
+	own, target, index := t.TempDir(), l.home+"/execroot/with_mirror", l.home+"/execroot/index.json"
+	testtools.WriteScript(t, l.home+"/bazel", askedBazel)
+	testtools.WriteScript(t, own+"/terraform", "#!/bin/sh\necho \"$@\"\n")
 	testtools.WriteScript(t, own+"/terragrunt", "#!/bin/sh\nhook=$HOOK; unset HOOK; eval \"$hook\"\n")
-	l.write(l.home+"/execroot/index.json", `{"deferred": {"modules": [{"source": "git::https://example.com/a.git"}]}}`)
-	l.write(l.home+"/server/server.pid.txt", "1")
-	l.write(l.home+"/busy", "")
-	l.write("providers.json", `["acme/demo"]`)
+	l.Write(index, `{"deferred": {"modules": [{"source": "git::https://example.com/a.git"}]}}`)
+	l.Write(l.home+"/server/server.pid.txt", "1")
+	l.Write(l.home+"/busy", "")
 	l.env = append(l.env, "PATH="+own+":"+os.Getenv("PATH"))
-	l.flags = append(l.flags, "--index", l.home+"/execroot/index.json", "--mirror-json=providers.json")
-	l.askBazel("")
-	l.write("MODULE.bazel", "# a colleague has added a jar")
+	args := []string{"with-mirror", "--tool", "terraform", "--program", own + "/terraform", "--index", index, "--mirror-json=providers.json"}
+	l.Must(fsutil.SaveJSON(target+params.Suffix, map[string]any{"args": args}))
+	l.Must(os.Symlink(testtools.Helper(t), target))
+	l.start(0, target, shortcommand.Built, "terraform", "version")
+	l.Append("MODULE.bazel", "later()")
 	return l, func(code int, command string) string {
 		t.Helper()
-		out, _ := l.repeat(code, shortcommand.IfCurrent, strings.Fields(command)...)
+		out, _ := l.start(code, testtools.Helper(t), shortcommand.Kept, strings.Fields(command)...)
 		return out
 	}
 }
 
 func TestOnlyUrgentCommandsUseTheLastResultWhileBazelIsBusy(t *testing.T) {
-	l, repeat := newBusyLaptop(t)
+	l, repeat := newBusyClone(t)
 	for _, command := range []string{
 		"terraform plan", "terraform apply output", "terraform init", "terraform state push a", "terraform state rm list", "terraform",
 		"terraform -chdir output apply", "terraform workspace new a", "terragrunt apply", "terragrunt run --all -- plan",
@@ -64,39 +66,32 @@ func TestOnlyUrgentCommandsUseTheLastResultWhileBazelIsBusy(t *testing.T) {
 		repeat(0, command)
 	}
 
-	l.write("providers.json", `["acme/other"]`)
+	l.Write("providers.json", `["acme/other"]`)
 	repeat(0, "terraform force-unlock a")
 	repeat(0, "terragrunt --version")
 	repeat(codeResumed, "terragrunt force-unlock a")
 
-	l.must(os.Remove(l.home + "/busy"))
+	l.Must(os.Remove(l.home + "/busy"))
 	repeat(codeResumed, "terraform force-unlock a")
 
-	l.must(os.Remove(l.home + "/asked"))
-	l.must(os.RemoveAll(l.home + "/server"))
+	l.Must(os.Remove(l.home + "/asked"))
+	l.Must(os.RemoveAll(l.home + "/server"))
 	if repeat(codeResumed, "terraform force-unlock a"); fsutil.Exists(l.home + "/asked") {
 		t.Error("the question has started a server")
 	}
 }
 
-func TestTerragruntWaitsIfABuildHasReplacedTheIndex(t *testing.T) {
-	l, repeat := newBusyLaptop(t)
-	l.write(l.home+"/execroot/index.json", `{"deferred": {"modules": [{"source": "git::https://example.com/b.git"}]}}`)
-	repeat(codeResumed, "terragrunt output")
-}
-
 func TestTerragruntWaitsIfOnlyTheFactsHaveChanged(t *testing.T) {
-	l, repeat := newBusyLaptop(t)
-	l.write("MODULE.bazel.lock", `{"facts": {"`+teamExtension+`": {"module/git::https://example.com/b.git?ref=v2.0.0": {"commit": "abc"}}}}`)
+	l, repeat := newBusyClone(t)
+	l.Write("MODULE.bazel.lock", `{"facts": {"`+teamExtension+`": {"module/git::https://example.com/b.git?ref=v2.0.0": {"commit": "abc"}}}}`)
 	repeat(codeResumed, "terragrunt output")
 	repeat(0, "terraform output")
 }
 
 func TestOnlyUrgentCommandsUseTheLastResultIfTheLockFileIsCutOff(t *testing.T) {
-	l, repeat := newBusyLaptop(t)
-	l.must(os.Remove(l.home + "/busy"))
-	l.unreadable = "MODULE.bazel.lock"
-	l.write("MODULE.bazel.lock", "{\n  \"facts\": {")
+	l, repeat := newBusyClone(t)
+	l.Must(os.Remove(l.home + "/busy"))
+	l.Write("MODULE.bazel.lock", "{\n  \"facts\": {")
 	for _, name := range []string{"terraform", "terragrunt"} {
 		repeat(0, name+" force-unlock a")
 		repeat(codeResumed, name+" plan")
@@ -107,10 +102,10 @@ func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
 	const conflict = "<<<<<<< ours\n=======\n>>>>>>> theirs\n"
 	for _, files := range [][]string{{"providers.json"}, {"MODULE.bazel.lock"}, {"providers.json", "MODULE.bazel.lock"}} {
 		t.Run(strings.Join(files, " "), func(t *testing.T) {
-			l, repeat := newBusyLaptop(t)
-			l.must(os.Remove(l.home + "/busy"))
+			l, repeat := newBusyClone(t)
+			l.Must(os.Remove(l.home + "/busy"))
 			for _, file := range files {
-				l.write(file, conflict)
+				l.Write(file, conflict)
 			}
 			for _, name := range []string{"terraform ", "terragrunt "} {
 				for _, command := range []string{"force-unlock a", "output", "state list", "state pull"} {
@@ -119,12 +114,12 @@ func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
 				repeat(codeResumed, name+"plan")
 			}
 
-			l.write("unit/terragrunt.hcl", `terraform { source = "git::https://example.com/theirs.git" }`)
+			l.Write("unit/terragrunt.hcl", `terraform { source = "git::https://example.com/theirs.git" }`)
 			code := 0
 			if files[0] == "providers.json" {
 				code = codeNotRun
 			}
-			_, message := l.repeat(code, shortcommand.IfCurrent, "terragrunt", "--working-dir=unit", "output")
+			_, message := l.start(code, testtools.Helper(t), shortcommand.Kept, "terragrunt", "--working-dir=../unit", "output")
 			if isRefused := strings.Contains(message, tgcache.ErrNotInLastResult.Error()); isRefused != (code != 0) {
 				t.Errorf("for a source that the last result lacks, got: %s", message)
 			}
@@ -133,9 +128,9 @@ func TestOnlyUrgentCommandsUseTheLastResultDuringAConflict(t *testing.T) {
 }
 
 func TestHookOfAnUrgentCommandPlansAndWritesOnlyThroughBazel(t *testing.T) {
-	l, repeat := newBusyLaptop(t)
-	scripts := filepath.Join(l.dir, shortcommand.Dir)
-	l.must(os.MkdirAll(scripts, 0o755))
+	l, repeat := newBusyClone(t)
+	scripts := filepath.Join(l.Dir, shortcommand.Dir)
+	l.Must(os.MkdirAll(scripts, 0o755))
 	for _, name := range []string{"terraform", "terragrunt"} {
 		testtools.WriteScript(t, scripts+"/"+name, "#!/bin/sh\necho \"waits${"+shortcommand.WorkspaceVariable+"}: $*\"\n")
 	}

@@ -1,0 +1,248 @@
+package evaluation
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.starlark.net/starlark"
+	"go.starlark.net/syntax"
+)
+
+// The limits for MODULE.bazel. A built-in function takes one step, however long the range that it iterates over.
+const (
+	maxModuleSteps = 1_000_000
+	maxRange       = 10_000
+)
+
+// moduleFile is what MODULE.bazel says about rules_tf_mirror.
+type moduleFile struct {
+	paths        []string // of MODULE.bazel and its includes
+	name         string
+	rulesName    string // the repo_name of its bazel_dep
+	hasOtherDeps bool
+	hasLocalDeps bool   // their files may change without a trace in the lock file
+	integrity    string // of its archive_override
+	urls         []string
+	tags         map[string][]tag // by the name of the extension; an extension that is used has a key
+}
+
+type tag struct {
+	class string
+	attrs starlark.StringDict
+}
+
+// usage is the result of use_extension. It records any tag.
+type usage struct {
+	file, extension string
+	tags            *[]usedTag
+}
+
+type usedTag struct {
+	usage usage
+	tag   tag
+}
+
+func (usage) String() string        { return "<extension>" }
+func (usage) Type() string          { return "module_extension_proxy" }
+func (usage) Freeze()               {}
+func (usage) Truth() starlark.Bool  { return true }
+func (usage) Hash() (uint32, error) { return 0, unsupported("a hash") }
+func (usage) AttrNames() []string   { return nil }
+
+func (u usage) Attr(class string) (starlark.Value, error) {
+	return function(func(args starlark.Tuple, attrs starlark.StringDict) (starlark.Value, error) {
+		if len(args) > 0 {
+			return nil, unsupported("a positional argument")
+		}
+		attrs.Freeze() // Bazel's releases may differ about a list that changes later
+		*u.tags = append(*u.tags, usedTag{u, tag{class, attrs}})
+		return starlark.None, nil
+	}), nil
+}
+
+// moduleRun is a MODULE.bazel while it runs.
+type moduleRun struct {
+	moduleFile
+	files    *files
+	thread   *starlark.Thread
+	usages   []usage
+	altered  []usage // by inject_repo, override_repo or isolate
+	usedTags []usedTag
+}
+
+func runModuleFile(f *files) (moduleFile, error) {
+	r := &moduleRun{files: f, thread: &starlark.Thread{Print: func(*starlark.Thread, string) {}}}
+	r.thread.SetMaxExecutionSteps(maxModuleSteps)
+	if err := r.run(filepath.Join(f.workspace, "MODULE.bazel")); err != nil {
+		return r.moduleFile, err
+	}
+	if r.rulesName == "" || r.integrity == "" {
+		return r.moduleFile, unsupported("%s does not come from an archive_override", moduleName)
+	}
+	err := r.collectTags()
+	return r.moduleFile, err
+}
+
+func (r *moduleRun) run(file string) error {
+	if slices.Contains(r.paths, file) {
+		return unsupported("%s is included twice", file)
+	}
+	r.paths = append(r.paths, file)
+	text, err := r.files.read(file)
+	if err != nil {
+		return err
+	}
+	globals := r.globals()
+	parsed, program, err := starlark.SourceProgramOptions(&syntax.FileOptions{}, file, text, globals.Has)
+	if err != nil {
+		return err
+	}
+	syntax.Walk(parsed, func(node syntax.Node) bool {
+		switch node.(type) {
+		case *syntax.DefStmt, *syntax.LambdaExpr:
+			err = unsupported("%s defines a function", file)
+		}
+		return err == nil
+	})
+	if err == nil {
+		_, err = program.Init(r.thread, globals)
+	}
+	return err
+}
+
+func (r *moduleRun) globals() starlark.StringDict {
+	ignored := function(func(starlark.Tuple, starlark.StringDict) (starlark.Value, error) { return starlark.None, nil })
+	globals := starlark.StringDict{
+		"archive_override": procedure(r.archiveOverride),
+		"bazel_dep":        procedure(r.bazelDep),
+		"flag_alias":       procedure(refuseOurFlags),
+		"hash":             starlark.None, // Bazel's has other results
+		"include":          procedure(r.include),
+		"inject_repo":      procedure(r.alter),
+		"module":           procedure(r.module),
+		"override_repo":    procedure(r.alter),
+		"range":            starlark.NewBuiltin("range", limitedRange),
+		"use_extension":    function(r.useExtension),
+		"use_repo_rule":    function(func(starlark.Tuple, starlark.StringDict) (starlark.Value, error) { return ignored, nil }),
+
+		"register_execution_platforms": ignored, "register_toolchains": ignored, "use_repo": ignored,
+	}
+	for _, name := range []string{"git_override", "local_path_override", "multiple_version_override", "single_version_override"} {
+		globals[name] = procedure(func(_ starlark.Tuple, attrs starlark.StringDict) error {
+			r.hasLocalDeps = r.hasLocalDeps || name == "local_path_override"
+			if overridden := textOf(attrs["module_name"]); overridden == "" || overridden == moduleName {
+				return unsupported("this override of %s", moduleName)
+			}
+			return nil
+		})
+	}
+	return globals
+}
+
+func limitedRange(thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+	numbers, err := starlark.Call(thread, starlark.Universe["range"], args, kwargs)
+	if err == nil && starlark.Len(numbers) > maxRange {
+		return nil, unsupported("so long a range")
+	}
+	return numbers, err
+}
+
+func refuseOurFlags(args starlark.Tuple, attrs starlark.StringDict) error {
+	if strings.Contains(args.String()+attrs.String(), "//tf:") {
+		return unsupported("an alias of our flag")
+	}
+	return nil
+}
+
+func (r *moduleRun) module(_ starlark.Tuple, attrs starlark.StringDict) error {
+	r.name = textOf(attrs["name"])
+	return nil
+}
+
+func (r *moduleRun) include(args starlark.Tuple, _ starlark.StringDict) error {
+	if len(args) != 1 || !strings.HasPrefix(textOf(args[0]), "//") || !strings.HasSuffix(textOf(args[0]), ".MODULE.bazel") {
+		return unsupported("this include")
+	}
+	l, err := parseLabel(textOf(args[0]))
+	if err != nil {
+		return err
+	}
+	file, err := r.files.pathOf(l)
+	if err != nil {
+		return err
+	}
+	return r.run(file)
+}
+
+func (r *moduleRun) bazelDep(_ starlark.Tuple, attrs starlark.StringDict) error {
+	switch name := textOf(attrs["name"]); {
+	case name != moduleName:
+		r.hasOtherDeps = true
+	case r.rulesName != "" || attrs["repo_name"] == starlark.None:
+		return unsupported("this bazel_dep")
+	case textOf(attrs["repo_name"]) != "":
+		r.rulesName = textOf(attrs["repo_name"])
+	default:
+		r.rulesName = name
+	}
+	return nil
+}
+
+// archiveOverride accepts for our module only what the installer writes. Patches or a prefix would give Bazel other files.
+func (r *moduleRun) archiveOverride(_ starlark.Tuple, attrs starlark.StringDict) (err error) {
+	if name := textOf(attrs["module_name"]); name != "" && name != moduleName {
+		return nil
+	}
+	if r.integrity != "" || !slices.Equal(slices.Sorted(maps.Keys(attrs)), []string{"integrity", "module_name", "urls"}) {
+		return unsupported("this archive_override")
+	}
+	r.integrity = textOf(attrs["integrity"])
+	r.urls, err = textsOf(attrs["urls"])
+	return err
+}
+
+func (r *moduleRun) useExtension(args starlark.Tuple, attrs starlark.StringDict) (starlark.Value, error) {
+	for i, name := range []string{"extension_bzl_file", "extension_name"} {
+		if i < len(args) {
+			attrs[name] = args[i]
+		}
+	}
+	u := usage{textOf(attrs["extension_bzl_file"]), textOf(attrs["extension_name"]), &r.usedTags}
+	r.usages = append(r.usages, u)
+	if attrs.Has("isolate") {
+		r.altered = append(r.altered, u)
+	}
+	return u, nil
+}
+
+func (r *moduleRun) alter(args starlark.Tuple, _ starlark.StringDict) error {
+	for _, arg := range args {
+		if u, ok := arg.(usage); ok {
+			r.altered = append(r.altered, u)
+		}
+	}
+	return nil
+}
+
+// collectTags runs last, because a use_extension may precede the bazel_dep that names its repository.
+func (r *moduleRun) collectTags() error {
+	ownFile := "@" + r.rulesName + "//tf:extensions.bzl"
+	r.tags = map[string][]tag{}
+	for _, u := range r.usages {
+		repository, _, _ := strings.Cut(strings.TrimLeft(u.file, "@"), "//")
+		switch {
+		case u.file == ownFile && !slices.Contains(r.altered, u):
+			r.tags[u.extension] = nil
+		case repository == r.rulesName, strings.HasPrefix(repository, moduleName): // another spelling may mean the same extension
+			return unsupported("this use of %s", u.file)
+		}
+	}
+	for _, each := range r.usedTags {
+		if each.usage.file == ownFile {
+			r.tags[each.usage.extension] = append(r.tags[each.usage.extension], each.tag)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,145 @@
+// Package start decides which settings a short command runs with. There are three sources:
+//
+//   - Package evaluation derives them from the committed files. That is the usual one, and needs no Bazel.
+//   - If it gives up, the script has Bazel build :with_mirror_on_demand, and becomes that target's helper; see FromBazel.
+//   - The last result of either serves the commands that must not wait or fail, such as fmt in an editor, or force-unlock in a conflict.
+package start
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/serve/evaluation"
+	"rules_tf_mirror/tools/internal/serve/onpath"
+	"rules_tf_mirror/tools/internal/serve/printer"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/store"
+	"rules_tf_mirror/tools/internal/serve/withmirror"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
+)
+
+// Command is a short command.
+type Command struct {
+	shortcommand.Request
+	Checkout evaluation.Request
+	Stderr   io.Writer
+}
+
+// WithoutBazel fails if only Bazel can answer.
+func (c Command) WithoutBazel(ctx context.Context) (wrapper.Settings, error) {
+	current, err := c.evaluate()
+	if err == nil && c.outdoesLastResult(current) {
+		c.save(lastResult{Settings: current})
+	}
+	if err == nil && (c.Command[0] == shortcommand.WithMirror || withmirror.IsPresent(current, c.Command[0])) {
+		return current, nil
+	}
+	if last, isUsed := c.useLastResult(ctx); isUsed { // Bazel would have to answer, or to download the program
+		return last, nil
+	}
+	if err == nil && c.isCompletion() {
+		err = errors.New("the Tab key must not wait for a download")
+	}
+	return current, err
+}
+
+func (c Command) evaluate() (wrapper.Settings, error) {
+	if c.Origin == shortcommand.Outdated || !onpath.CanRunPrograms() {
+		return wrapper.Settings{}, errors.ErrUnsupported
+	}
+	return evaluation.Settings(c.Checkout)
+}
+
+// outdoesLastResult is false while Bazel has yet to download a program that the last result offers.
+func (c Command) outdoesLastResult(current wrapper.Settings) bool {
+	for _, p := range append([]stage.Program{{Name: string(current.Tool)}}, current.Programs...) {
+		if !withmirror.IsPresent(current, p.Name) {
+			if last, err := c.load(); err == nil && withmirror.IsPresent(last.Settings, p.Name) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// FromBazel returns the settings of the target that Bazel has built, with packages from the store, as WithoutBazel has them. They become
+// the last result.
+func (c Command) FromBazel(s wrapper.Settings) (_ wrapper.Settings, err error) {
+	if caches := evaluation.Caches(c.Checkout); s.OnDemand != nil && len(caches) > 0 && onpath.CanRunPrograms() {
+		if s, err = s.WithStore(store.Store{Archives: caches, Platform: s.OnDemand.Platform, Tool: s.Tool}); err != nil {
+			return s, err
+		}
+	}
+	c.save(lastResult{Settings: s, Fingerprint: evaluation.Fingerprint(c.Workspace)})
+	return s, nil
+}
+
+// useLastResult returns the last result, if that will do for the command.
+func (c Command) useLastResult(ctx context.Context) (s wrapper.Settings, isUsed bool) {
+	last, err := c.load()
+	if err != nil || !withmirror.IsPresent(last.Settings, c.Command[0]) {
+		return s, false
+	}
+	s = last.Settings
+	if s.Shell, err = last.Settings.Shell.Again(); err != nil {
+		return s, false
+	}
+	if s.OnDemand != nil && c.Bazel != "" {
+		s.OnDemand.Client = c.Bazel
+	}
+	unreadable := s.Shell.FindUnreadable()
+	hasSamePackages := s.Shell.HasPackagesOf(last.Settings.Shell, unreadable != "")
+	switch {
+	case c.isCompletion(), c.isFormat(): // the locked versions hardly matter
+		return s, true
+	case c.isQuick() && (unreadable != "" || hasSamePackages && last.Fingerprint == evaluation.Fingerprint(c.Workspace)):
+		return s, true
+	case !withmirror.IsUrgent(s, c.Command, os.Environ()):
+		return s, false
+	}
+
+	var obstacle string
+	switch {
+	case unreadable != "": // waiting would not help, so Terragrunt runs the units that the last result can serve
+		obstacle = "Bazel cannot read " + unreadable
+		s.MayLackSources = !hasSamePackages
+	case withmirror.UsesSources(c.Command, os.Environ()) && !hasSamePackages: // Terragrunt might download a locked source, unverified
+		return s, false
+	case !s.OnDemand.IsBusy(ctx):
+		return s, false
+	default:
+		obstacle = "Bazel is busy"
+	}
+	s.IsLastResult = true
+	s.Printer(io.Discard, c.Stderr).Print(printer.Note, "%s, so this command uses its last result, which may be outdated", obstacle)
+	return s, true
+}
+
+func (Command) isCompletion() bool { return os.Getenv("COMP_LINE") != "" }
+
+// isFormat accepts the commands that format files. Terragrunt's plain fmt may run init.
+func (c Command) isFormat() bool {
+	if args := c.Command[1:]; withmirror.IsTerragrunt(c.Command[0]) {
+		return len(args) > 1 && args[0] == "hcl" && (args[1] == "fmt" || args[1] == "format")
+	}
+	return c.subcommand() == "fmt"
+}
+
+// isQuick accepts the other commands that editors and prompts run all the time. They read no provider, module or state.
+func (c Command) isQuick() bool {
+	return slices.Contains([]string{"version", "-v", "-version", "--version", "-help", "--help"}, c.subcommand())
+}
+
+func (c Command) subcommand() string {
+	for _, arg := range c.Command[1:] {
+		if !strings.HasPrefix(arg, "-chdir=") {
+			return arg
+		}
+	}
+	return ""
+}

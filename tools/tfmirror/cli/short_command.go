@@ -1,0 +1,180 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tools/internal/serve/evaluation"
+	"rules_tf_mirror/tools/internal/serve/start"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/params"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
+)
+
+// runShortCommand runs the helper as what a script in .rules_tf_mirror/bin has become. It goes on as the wrapper in the same process,
+// since a start of the helper costs more than either's work.
+func (env *environment) runShortCommand(ctx context.Context) error {
+	request, err := shortcommand.ParseRequest(env.args[2:])
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	if request.Bazel != "" {
+		request.Bazel, _ = filepath.Abs(request.Bazel) // a missing working directory fails below
+	}
+	var warnings bytes.Buffer // after a refusal, Bazel prints them
+	c := start.Command{Request: request, Stderr: env.stderr, Checkout: evaluation.Request{
+		Workspace: request.Workspace, Bazel: request.Bazel, Cache: os.Getenv(shortcommand.CacheVariable), Sources: env.sources,
+		Parse: answerParse, Warn: func(text string) { fmt.Fprintln(&warnings, printable.Lines(text)) },
+	}}
+	if c.Command[0] == shortcommand.Lock {
+		check, err := checkOf(ctx, c)
+		if err != nil {
+			return env.resumeScript(request)
+		}
+		_, _ = warnings.WriteTo(env.stderr) // like every other message
+		return env.runCheck(ctx, c, check)
+	}
+
+	var settings wrapper.Settings
+	if c.Origin == shortcommand.Built {
+		if settings, err = env.settingsOfTarget(ctx, c); err != nil {
+			return fail(codeNotRun, err)
+		}
+	} else if settings, err = c.WithoutBazel(ctx); err != nil {
+		return env.resumeScript(request)
+	}
+	_, _ = warnings.WriteTo(env.stderr)
+	hub.SetAlias(settings.HubName)
+	hub.SetLockAlias(settings.LockTarget)
+	settings.Shell.IsShortCommand = true
+	if c.Command[0] == shortcommand.WithMirror {
+		return env.runShortWithMirror(ctx, c, settings)
+	}
+	return env.becomeLockedProgram(ctx, c, settings)
+}
+
+// resumeScript does not print the cause. The script asks Bazel, which words it.
+func (env *environment) resumeScript(request shortcommand.Request) error {
+	script := request.Refusal()
+	return env.replace(script[0], script, os.Environ())
+}
+
+// settingsOfTarget takes the steps of withTarget, with the flags that Bazel has written beside this executable.
+func (env *environment) settingsOfTarget(ctx context.Context, c start.Command) (s wrapper.Settings, _ error) {
+	target, err := params.Open(env.args[0]+params.Suffix, os.Getenv)
+	if err != nil {
+		return s, err
+	}
+	hub.SetAlias(target.HubName())
+	hub.SetLockAlias(target.LockTarget())
+	args, err := target.Arguments()
+	if err != nil {
+		return s, err
+	}
+	var flags withMirrorFlags
+	var cmd cobra.Command
+	flags.addTargetFlags(&cmd)
+	if err := cmd.ParseFlags(args); err != nil || flags.program == "" {
+		return s, errors.New("another Bazel command has just replaced " + env.args[0] + ". Run this command again")
+	}
+	flags.origin.Workspace, flags.origin.Client = c.Workspace, c.Bazel
+	if s, err = flags.settings(c.Workspace); err != nil {
+		return s, err
+	}
+	return c.FromBazel(s)
+}
+
+// withLockfileCheckedFor is withLockfileChecked if Bazel has answered. Package evaluation leaves a deleted lock file to Bazel.
+func (env *environment) withLockfileCheckedFor(ctx context.Context, c start.Command, s wrapper.Settings) (wrapper.Settings, error) {
+	if !s.OnlyLocked { // as in withTarget
+		hub.FollowShortCommand()
+	}
+	if c.Origin != shortcommand.Built {
+		return s, nil
+	}
+	return env.withLockfileChecked(ctx, s)
+}
+
+func (env *environment) becomeLockedProgram(ctx context.Context, c start.Command, settings wrapper.Settings) error {
+	settings, err := env.withLockfileCheckedFor(ctx, c, settings)
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	mirror, err := env.openMirror(ctx, settings, withMirrorFlags{}, nil)
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	program, isOffered := mirror.Program(c.Command[0])
+	if !isOffered {
+		return fail(codeNotRun, fmt.Errorf("this repository no longer locks %s. To update %s, run tools/install of rules_tf_mirror again",
+			c.Command[0], shortcommand.Dir))
+	}
+	if err := mirror.variables.Apply(mirror.environ).With(shortcommand.NameVariable, c.Command[0]).Export(); err != nil {
+		return fail(codeNotRun, err)
+	}
+	env.args = append([]string{program}, c.Command[1:]...)
+	return env.runWrapper(ctx, program, mirror.Settings())
+}
+
+// runShortWithMirror takes the arguments of the target with_mirror.
+func (env *environment) runShortWithMirror(ctx context.Context, c start.Command, settings wrapper.Settings) error {
+	flags := withMirrorFlags{usage: shortcommand.WithMirror}
+	cmd := flags.newCommand(func(ctx context.Context, command []string) (err error) {
+		settings.Quiet, settings.OnlyLocked, settings.Shell.OnlyLocked = flags.quiet, flags.onlyLocked, flags.onlyLocked
+		if settings, err = env.withLockfileCheckedFor(ctx, c, settings); err != nil {
+			return err
+		}
+		return env.withMirror(ctx, settings, flags, command)
+	})
+	return env.executeAlone(ctx, cmd, flags.usage, c.Command[1:])
+}
+
+// checkOf fails unless tflock is to check against a base. Every other run starts Bazel.
+func checkOf(ctx context.Context, c start.Command) (evaluation.Check, error) {
+	cmd := newLockCommand(nil)
+	cmd.Flags().Bool("quiet", false, "")
+	if err := cmd.ParseFlags(c.Command[1:]); err != nil {
+		return evaluation.Check{}, err
+	}
+	mode, base := cmd.Flag("check").Value.String(), cmd.Flag("base").Value.String()
+	if mode == "" || base == "" || c.Origin == shortcommand.Outdated {
+		return evaluation.Check{}, errors.ErrUnsupported
+	}
+	return evaluation.ForCheck(ctx, c.Checkout, c.LockTarget, base)
+}
+
+func (env *environment) runCheck(ctx context.Context, c start.Command, check evaluation.Check) error {
+	dir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	environ := process.Env(os.Environ()).With("BUILD_WORKSPACE_DIRECTORY", c.Workspace).With("BUILD_WORKING_DIRECTORY", dir)
+	if err := environ.Export(); err != nil { // as under `bazel run`
+		return err
+	}
+	env.stdin = bytes.NewReader(check.Manifest)
+	root := newRootCommand(env)
+	root.SetHelpFunc(printTargetHelp)
+	root.SetArgs(slices.Concat(check.Args, c.Command[1:]))
+	return root.ExecuteContext(ctx)
+}
+
+// saveExecutable tells the next script that Bazel has built its target. That script hides Bazel's progress while the executable exists,
+// and MODULE.bazel is older than the record.
+func saveExecutable(executable string) {
+	record := os.Getenv(shortcommand.ExecutableVariable)
+	if record != "" && os.MkdirAll(filepath.Dir(record), 0o700) == nil {
+		_ = fsutil.Write(record, []byte(executable+"\n"), 0o600) // without a writable cache, every command shows Bazel's progress
+	}
+}
