@@ -48,7 +48,9 @@ func runShortCommand(ctx context.Context, ws *workspace.Workspace, line string) 
 	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "bash", "-c", activate+" && exec "+line)
 	cmd.Dir = ws.Dir
-	cmd.Env = append(slices.Clone(ws.Env), "BAZEL="+client)
+	// Each clone has its own cache directory, as on another machine.
+	cmd.Env = append(slices.Clone(ws.Env), "BAZEL="+client, "TFMIRROR_REPOSITORY_CACHE="+ws.RepositoryCache,
+		"XDG_CACHE_HOME="+ws.OutputBase+".cache")
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if ws.Log != nil {
 		cmd.Stderr = io.MultiWriter(&stderr, ws.Log)
@@ -61,12 +63,14 @@ func runShortCommand(ctx context.Context, ws *workspace.Workspace, line string) 
 }
 
 // writeClient returns a script through which a short command reaches the example's server and repository cache, and not the user's.
+// A second script has the options: a short command would leave everything to a Bazel that it sees getting --bazelrc.
 func writeClient(ws *workspace.Workspace) (string, error) {
-	client, rc := ws.OutputBase+".sh", ws.OutputBase+".bazelrc"
+	client, withOptions, rc := ws.OutputBase+".sh", ws.OutputBase+".options.sh", ws.OutputBase+".bazelrc"
 	options := fmt.Sprintf("common --repository_cache='%s' %s\n", ws.RepositoryCache, strings.Join(ws.Flags, " "))
-	if err := os.WriteFile(rc, []byte(options), 0o644); err != nil {
-		return "", err
-	}
-	const script = "#!/bin/sh\nexec '%s' --bazelrc='%s' --output_base='%s' %s \"$@\"\n"
-	return client, os.WriteFile(client, fmt.Appendf(nil, script, ws.Bazel, rc, ws.OutputBase, ws.LauncherOptions()), 0o755)
+	const script = "#!/bin/sh\nunset XDG_CACHE_HOME\nexec '%s' --bazelrc='%s' --output_base='%s' %s \"$@\"\n"
+	return client, errors.Join(
+		os.WriteFile(rc, []byte(options), 0o644),
+		os.WriteFile(withOptions, fmt.Appendf(nil, script, ws.Bazel, rc, ws.OutputBase, ws.LauncherOptions()), 0o755),
+		os.WriteFile(client, fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\"\n", withOptions), 0o755),
+	)
 }
