@@ -28,13 +28,6 @@ const likeBazel93 = `bazel() {
 }
 `
 
-// betweenSteps sets the variables that a step has given to GitHub.
-const betweenSteps = `
-while IFS= read -r line; do export "$line"; done < "$GITHUB_ENV"
-while IFS= read -r line; do PATH=$line:$PATH; done < "$GITHUB_PATH"
-: > "$GITHUB_ENV" > "$GITHUB_PATH"
-`
-
 // serveBazelModules gives Bazel its own modules over HTTP. One of them adds to the lockfile when toolchains are resolved.
 func (p *project) serveBazelModules() *bazelregistry.Registry {
 	modules := bazelregistry.Start(p.t)
@@ -87,7 +80,7 @@ mkdir -p "$HOME"
 
 // runSteps runs steps of a workflow for an event, with the job's own cache. It returns all output.
 func (p *project) runSteps(event string, steps ...string) string {
-	script := strings.ReplaceAll(strings.Join(steps, betweenSteps), "~/.cache/bazel-downloads", "'"+p.ws.RepositoryCache+"'")
+	script := strings.ReplaceAll(strings.Join(steps, forges.BetweenSteps), "~/.cache/bazel-downloads", "'"+p.ws.RepositoryCache+"'")
 	return p.paste(".", fmt.Sprintf(beforeSteps, event, p.t.TempDir(), p.ws.RepositoryCache)+script)
 }
 
@@ -119,7 +112,7 @@ func checkRecordCommand(p *project) {
 }
 
 // checkUpgradeJob upgrades and prunes one provider, and runs the workflow on main with the earlier cache. The job downloads only the new
-// package, and drops only the old one.
+// package, and drops only the old one. Its check needs no Bazel, and so nothing from Bazel's registry.
 func checkUpgradeJob(p *project, modules *bazelregistry.Registry, steps []string) (job *project) {
 	const demo = terraformHost + "/acme/demo"
 	checksum := func(version string) string {
@@ -142,8 +135,8 @@ func checkUpgradeJob(p *project, modules *bazelregistry.Registry, steps []string
 	job.shutdown()
 
 	p.wantRequests(map[string]int{registry.EndpointZip: 1})
-	if len(modules.Requests()) == 0 {
-		p.t.Error("the push needed no module registry, so it has trusted the lockfile, or Bazel 9.3 is not imitated")
+	if requests := modules.Requests(); len(requests) > 0 {
+		p.t.Errorf("the push has requested Bazel's modules: %q", requests)
 	}
 	if after := job.downloads(); !slices.Contains(before, old) || slices.Contains(after, old) || !slices.Contains(after, checksum("1.2.0")) {
 		p.t.Errorf("want the cache to have 1.2.0 in place of %s\nbefore: %q\nafter: %q", old, before, after)
@@ -176,7 +169,8 @@ register_execution_platforms("@kotlin_toolchains//:all")
 	job.runSteps("pull_request", check)
 	job.must(job.ws.Commit(job.t.Context()))
 	run(job.t, job.ws.Dir, nil, "git", "update-ref", "refs/remotes/origin/main", "HEAD")
-	job.runSteps("push", check)
+	// The short command evaluates no other extension. Only Bazel runs a lock target that the workflow spells in its own way.
+	job.runSteps("push", check, forges.CheckSteps(map[string]string{"lock-target": "@//:providers_lock"}))
 	if hasRun() {
 		job.t.Fatal("the edited lockfile has run a command before the check")
 	}
