@@ -123,6 +123,14 @@ func (p *project) serveFixtures(tool string) {
 	p.offer("tflint", "0.64.0", tflint)
 	p.offer("terraform-docs", "0.20.0", testtools.TerraformDocs(p.t))
 	p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms) // TestEachDirectoryRunsItsVersion has the real binary
+	p.publishNull(host)
+	p.write("acme.asc", p.reg.DefaultKey().Armored())
+	p.setAttribute(`tool_key = "//:acme.asc"`)
+	p.setAttribute(`signers = {"hashicorp/null": ["` + p.reg.DefaultKey().Fingerprint() + `"]}`)
+}
+
+// publishNull offers the provider of e2e/online, with its release date.
+func (p *project) publishNull(host string) {
 	provider := testtools.Provider(p.t)
 	null := p.reg.Host(host).Provider("hashicorp/null").Version("3.2.4", defaultPlatforms).Protocols("6.0")
 	null.Zip(hostPlatform()).Files(registry.File{Name: null.ExecutableName(), Mode: 0o755, Path: provider})
@@ -130,9 +138,6 @@ func (p *project) serveFixtures(tool string) {
 		[]byte(`{"included": [{"type": "provider-versions", "attributes": {"version": "3.2.4", "published-at": "2025-01-01T00:00:00Z"}}]}`))
 	p.reg.Host("api.opentofu.org").File("/registry/docs/providers/hashicorp/null/index.json",
 		[]byte(`{"versions": [{"id": "v3.2.4", "published": "2025-01-01T00:00:00Z"}]}`))
-	p.write("acme.asc", p.reg.DefaultKey().Armored())
-	p.setAttribute(`tool_key = "//:acme.asc"`)
-	p.setAttribute(`signers = {"hashicorp/null": ["` + p.reg.DefaultKey().Fingerprint() + `"]}`)
 }
 
 // shortTempDir returns a folder for an output base. On Windows most programs take paths of 259 characters at most, and
