@@ -31,5 +31,5 @@ func (c *comparison) inImage(t task, unpacked string) load {
 
 // withoutBazel returns the start of a script that runs a command through the short command with_mirror, in a job that has no Bazel.
 func (j runner) withoutBazel() string {
-	return fmt.Sprintf(`rm "$BAZEL"; XDG_CACHE_HOME="$HOME/.cache" %q `, j.ws.Path(".rules_tf_mirror/bin/with_mirror"))
+	return fmt.Sprintf(`rm -f "$BAZEL"; XDG_CACHE_HOME="$HOME/.cache" %q `, j.ws.Path(".rules_tf_mirror/bin/with_mirror"))
 }

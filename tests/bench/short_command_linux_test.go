@@ -11,8 +11,7 @@ import (
 
 // BenchmarkShortCommand alternates plain Terraform and .rules_tf_mirror/bin/terraform in an applied root module with hashicorp/random
 // and a local state. Each side has its own clone, and nothing changes between the commands. The CPU time is that of one command, with all
-// its processes and whatever the Bazel server uses meanwhile. "running" has such a server, and "stopped" must not start one.
-// "output-without-provider" is the worst case, because Terraform then has no package to hash.
+// its processes. None may start Bazel. "output-without-provider" is the worst case, because Terraform then has no package to hash.
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench ShortCommand -benchtime 5x
 func BenchmarkShortCommand(b *testing.B) {
@@ -29,32 +28,27 @@ func BenchmarkShortCommand(b *testing.B) {
 	plain := c.newRunner(task{dir: "small", hasLockFiles: true})
 	plain.measure(plain.restorePlugins()+plain.withPlugins()+apply, 0)
 	short := c.newRunner(task{dir: "small", hasLockFiles: true}).withShortCommands()
-	short.measure(short.restoreDownloads()+apply+"; terraform output; terraform output", 0) // after a change, two commands ask Bazel
+	short.measure(short.restoreDownloads()+apply+"; terraform output", 0)
 
-	for _, server := range []string{"running", "stopped"} {
-		if server == "stopped" {
-			short.measure("bazel shutdown", 0)
-		}
-		b.Run(server+"/output", func(b *testing.B) { compareCommand(b, plain, short, "terraform output", 0) })
-		b.Run(server+"/output-without-provider", func(b *testing.B) { compareCommand(b, plain, short, "cd ../bare; terraform output", 0) })
-		b.Run(server+"/plan", func(b *testing.B) { compareCommand(b, plain, short, "terraform plan -no-color", 1) })
-	}
-	if cpu, _ := short.server(); cpu > 0 {
-		b.Error("a short command has started the Bazel server")
-	}
+	b.Run("output", func(b *testing.B) { compareCommand(b, plain, short, "terraform output", 0) })
+	b.Run("output-without-provider", func(b *testing.B) { compareCommand(b, plain, short, "cd ../bare; terraform output", 0) })
+	b.Run("plan", func(b *testing.B) { compareCommand(b, plain, short, "terraform plan -no-color", 1) })
+	short.wantNoBazel()
 }
 
-// withShortCommands puts the scripts first on PATH, and hides the ways in which the runner's Bazel differs from a user's. Its launcher
-// passes --bazelrc and replaces HOME, and either would make every command ask Bazel.
+// withShortCommands puts the scripts first on PATH. It hides that the runner's launcher passes --bazelrc, which would make every command
+// ask Bazel.
 func (j runner) withShortCommands() runner {
 	bazel := filepath.Join(j.home, "users-bazel")
 	testtools.WriteScript(j.B, bazel, "#!/bin/sh\nexec bazel \"$@\"\n")
-	rc := filepath.Join(j.home, ".bazelrc")
-	text, err := os.ReadFile(rc)
-	j.must(err)
-	j.must(os.WriteFile(rc, fmt.Appendf(text, "run --run_env=HOME=%s\n", j.home), 0o644))
 	j.env = append(j.env, "BAZEL="+bazel, "PATH="+j.ws.Path(".rules_tf_mirror/bin")+":"+filepath.Join(j.home, "bin")+":"+j.path)
 	return j
+}
+
+func (j runner) wantNoBazel() {
+	if _, err := os.Stat(j.ws.OutputBase); err == nil {
+		j.Error("a short command has started Bazel")
+	}
 }
 
 // compareCommand repeats the command in each script, so that the start of the shell hardly counts.

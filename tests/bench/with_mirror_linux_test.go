@@ -24,9 +24,9 @@ const planRoot = "sh -c 'terraform init -no-color && terraform plan -no-color'"
 // aws and ten small providers. The plain tool links its providers from a plugin cache with -plugin-dir, which is its fastest way. All
 // sides find terraform and Terragrunt installed.
 //
-// "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh", "fresh" and "short" include
-// it. "fresh" starts without a server or an output base, and "short" has no Bazel. CPU time includes the server's, and memory lists it
-// apart. "image" is a new container with an unpacked bundle. It restores nothing, so it is compared with "plain".
+// "plain-fresh", "short" and "fresh" include restoring the cache. "short" has no Bazel, and "fresh" starts the target without a server or
+// an output base. "plain" leaves the restoring out. It is compared with "short-warm" and "warm", which repeat those two jobs on the same
+// machine, and with "image", a new container with an unpacked bundle. CPU time includes the server's, and memory lists it apart.
 //
 // "download" is Terraform's default for the root: a fresh job without a cache, whose init downloads. The registry is on loopback and has
 // no latency, but shares the processors.
@@ -66,7 +66,7 @@ func reportSHAInstructions(b *testing.B) {
 }
 
 func (c *comparison) compare(t task, bundle string) {
-	var download, plain, restore, fresh, warm, short, image load
+	var download, plain, restore, fresh, warm, short, shortWarm, image load
 	hasDownload := t.plans == 1 // each Terragrunt unit would unpack its own gigabyte
 	for c.Loop() {
 		if hasDownload {
@@ -89,6 +89,8 @@ func (c *comparison) compare(t task, bundle string) {
 
 		cached := c.newRunner(t)
 		short.add(cached.measure(cached.restoreDownloads()+cached.withoutBazel()+t.command, t.plans))
+		cached.clean(t)
+		shortWarm.add(cached.measure(cached.withoutBazel()+t.command, t.plans))
 		cached.close()
 
 		image.add(c.inImage(t, bundle))
@@ -103,12 +105,14 @@ func (c *comparison) compare(t task, bundle string) {
 	plainFresh.report(c.B, "plain-fresh")
 	fresh.report(c.B, "fresh")
 	short.report(c.B, "short")
+	shortWarm.report(c.B, "short-warm")
 	image.report(c.B, "image")
 	c.ReportMetric(image.writtenMB, "image-written-MB")
 	c.ReportMetric(plain.elapsed.Seconds()/image.elapsed.Seconds(), "image-speedup")
 	c.ReportMetric(float64(c.plugins.bytes)/1e6, "plain-cache-MB")
 	c.ReportMetric(float64(c.downloads.bytes)/1e6, "bazel-cache-MB")
 	c.ReportMetric(plainFresh.elapsed.Seconds()/short.elapsed.Seconds(), "short-speedup")
+	c.ReportMetric(plain.elapsed.Seconds()/shortWarm.elapsed.Seconds(), "short-warm-speedup")
 	c.ReportMetric(plain.elapsed.Seconds()/warm.elapsed.Seconds(), "warm-speedup")
 	c.ReportMetric(plainFresh.elapsed.Seconds()/fresh.elapsed.Seconds(), "fresh-speedup")
 	c.ReportMetric(0, "ns/op")
