@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -118,6 +119,25 @@ func TestShortCommandStartsNoBazel(t *testing.T) {
 	c.expectBazel("")
 	c.start(codeNotRun, testtools.Helper(t), shortcommand.Kept, "tflint") // which is not locked
 	c.start(codeNotRun, testtools.Helper(t), shortcommand.Kept, "with_mirror")
+}
+
+func TestPlanMovesALinkFromBazelsRepositoryToTheStore(t *testing.T) {
+	c := newClone(t)
+	c.Write("live/main.tf", `terraform {
+  required_providers { widget = { source = "acme/widget" } }
+}`)
+	c.Write("live/.terraform.lock.hcl", `provider "`+evaluationtest.Widget+`" { version = "1.0.0" }`)
+	inMirror := evaluationtest.Widget + "/1.0.0/" + thisPlatform
+	link, earlier := c.Path("live/.terraform/providers/"+inMirror), c.home+"/external/widget/mirror/"+inMirror
+	c.Write(c.home+"/external/widget/BUILD.bazel", "")
+	c.Write(earlier+"/terraform-provider-widget", "")
+	c.Must(errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(earlier, link)))
+	for _, command := range []string{"output", "plan"} {
+		c.start(0, testtools.Helper(t), shortcommand.Kept, "terraform", command)
+		if target := fsutil.RealPath(link); strings.Contains(target, "/store/") != (command == "plan") {
+			t.Errorf("after %s, the link leads to %s", command, target)
+		}
+	}
 }
 
 func TestShellOfTheShortWithMirrorGoesStale(t *testing.T) {

@@ -39,15 +39,21 @@ func Extract(program, zipPath, dir string) (provider.Hash, error) {
 	return extract(program, &archive.Reader, dir)
 }
 
-// ExtractUnverified is Extract for an open archive whose checksum is compared afterwards. So it has the limits of Unpack. It reads the
-// table of contents, and then the entries in that order, one read at a time.
+// ExtractUnverified is Extract for an open archive whose checksum is compared afterwards. A replaced file must not fill the
+// disk meanwhile, so it declines one that would unpack to much more than a usual package.
+// It reads the table of contents, and then the entries in that order, one read at a time.
 func ExtractUnverified(program string, content io.ReaderAt, size int64, dir string) (provider.Hash, error) {
 	archive, err := zip.NewReader(content, size)
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	if err := checkLimits(archive.File); err != nil {
-		return provider.Hash{}, err
+	const maxRatio, maxNames = 10, 500
+	bytesLeft, namesLeft := maxRatio*uint64(size), maxNames
+	for _, entry := range archive.File { // an entry cannot be longer than it says: package zip stops there
+		if namesLeft -= strings.Count(entry.Name, "/") + 1; namesLeft < 0 || entry.UncompressedSize64 > bytesLeft {
+			return provider.Hash{}, ErrUnusual
+		}
+		bytesLeft -= entry.UncompressedSize64
 	}
 	return extract(program, archive, dir)
 }

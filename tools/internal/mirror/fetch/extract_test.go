@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/mod/sumdb/dirhash"
 
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -36,7 +35,7 @@ func TestExtract(t *testing.T) {
 
 func TestOnlyAnUnverifiedArchiveHasALimit(t *testing.T) {
 	archive := writeZip(t, entry{name: executable, content: "a", change: func(h *zip.FileHeader) {
-		h.UncompressedSize64 = provider.MaxUnpacked + 1
+		h.UncompressedSize64 = 1 << 20
 	}})
 	content, verified, unverified := strings.NewReader(fsutil.Load(archive)), t.TempDir(), t.TempDir()
 	_, _ = Extract("tool", archive, verified) // it fails at the end of the entry, which is shorter than it says

@@ -83,27 +83,13 @@ func refuse(format string, args ...any) error {
 	return fact.Errorf(fact.WrongChecksum, "the package cannot be unpacked: "+format+"\nReport this to the publisher", args...)
 }
 
-// checkLimits looks at the number and sizes of the entries. An entry cannot be longer than it says: package zip stops there.
-func checkLimits(entries []*zip.File) error {
+// checkEntries looks at names, kinds and sizes before anything is written. An entry cannot be longer than it says:
+// package zip stops there.
+func checkEntries(entries []*zip.File, program string) error {
 	if len(entries) > maxEntries {
 		return refuse("it has %d entries; the limit is %d", len(entries), maxEntries)
 	}
-	left := uint64(provider.MaxUnpacked)
-	for _, entry := range entries {
-		if entry.UncompressedSize64 > left {
-			return refuse("its unpacked size exceeds the limit of %d GiB", provider.MaxUnpacked>>30)
-		}
-		left -= entry.UncompressedSize64
-	}
-	return nil
-}
-
-// checkEntries looks at names, kinds and sizes before anything is written.
-func checkEntries(entries []*zip.File, program string) error {
-	if err := checkLimits(entries); err != nil {
-		return err
-	}
-	found := false
+	left, found := uint64(provider.MaxUnpacked), false
 	for _, entry := range entries {
 		name := printable.Quote(entry.Name, 100)
 		if !isPlain(entry.Name) {
@@ -112,6 +98,10 @@ func checkEntries(entries []*zip.File, program string) error {
 		if kind := entry.Mode().Type(); kind != 0 && kind != fs.ModeSymlink && !kind.IsDir() {
 			return refuse("the entry %s is neither file, directory nor link", name)
 		}
+		if entry.UncompressedSize64 > left {
+			return refuse("its unpacked size exceeds the limit of %d GiB", provider.MaxUnpacked>>30)
+		}
+		left -= entry.UncompressedSize64
 		found = found || !entry.Mode().IsDir() && isProgram(entry.Name, program)
 	}
 	if !found {

@@ -3,6 +3,7 @@ package ondemand
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // The repository that has a provider's or a tool's archive, and that file; see tf/private/repositories/package_repo.bzl.
@@ -83,7 +85,10 @@ func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Pr
 	}
 	err := s.fillFromRepositories(needed, fill)
 	if len(earlier) > 0 && s.Bazel.refetch(ctx, earlier, out) == nil && lacksArchive(err) {
-		return s.fillFromRepositories(needed, fill)
+		err = s.fillFromRepositories(needed, fill)
+	}
+	if lacksArchive(err) { // the store's own advice is for a bundle
+		return fmt.Errorf("%w.\nTo download it again, run: bazel fetch --force %s", errors.Unwrap(err), hub.Label("bundle"))
 	}
 	return err
 }

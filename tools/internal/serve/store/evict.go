@@ -53,6 +53,8 @@ func Keep(ctx context.Context, file string) inuse.Guard {
 		return inuse.Guard{}
 	}
 	if unusedFor(e.dir) >= markEvery {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // the lock's holder may be stopped
+		defer cancel()
 		lock := e.newLock()
 		defer lock.Close()
 		if isHeld, _ := lock.TryLockContext(ctx, lockPollInterval); isHeld && fsutil.Exists(e.dir) {
