@@ -66,10 +66,11 @@ func (c *comparison) lockTinyProviders(count int) {
 // planIn returns the lines that initialize and plan a root.
 func planIn(root int) string { return "cd " + rootDir(root) + "\n" + planRoot }
 
-// withSetupAction returns the steps of that action for a pull request, whose cache has an exact match.
+// withSetupAction returns the steps of that action for a pull request, whose cache has an exact match. The repository is private, because
+// the cache of a public one would lack the packages of our registry.
 func (j runner) withSetupAction() string {
 	const variables = `export GITHUB_EVENT_NAME=pull_request GITHUB_WORKSPACE=$PWD RUNNER_OS=Linux RUNNER_ARCH=X64
-export GITHUB_ENV=$RUNNER_TEMP/env GITHUB_PATH=$RUNNER_TEMP/path GITHUB_OUTPUT=$RUNNER_TEMP/outputs`
+export GITHUB_ENV=$RUNNER_TEMP/env GITHUB_PATH=$RUNNER_TEMP/path GITHUB_OUTPUT=$RUNNER_TEMP/outputs REPOSITORY_IS_PRIVATE=true`
 	step := func(function string) string { return forges.ActionStep(function, nil) }
 	return strings.Join([]string{
 		variables, step("choose_cache"), j.restoreDownloads(), step("find_helper"), step("check_lock"), step("set_variables"),
