@@ -33,16 +33,8 @@ type Printer struct {
 	Stdout, Stderr io.Writer
 	Least          Severity // less important messages are omitted
 
-	// IsStderrForErrors says that the caller labels each line of standard error as an error. Notes and warnings then go to Stdout.
+	// IsStderrForErrors says that the caller labels each line of standard error as an error, and shows Stdout, where notes then go.
 	IsStderrForErrors bool
-}
-
-// Stream returns where messages of a severity go.
-func (p *Printer) Stream(severity Severity) io.Writer {
-	if severity == Progress || p.IsStderrForErrors && severity < Error {
-		return p.Stdout
-	}
-	return p.Stderr
 }
 
 // Shows reports whether messages of a severity are printed.
@@ -53,5 +45,9 @@ func (p *Printer) Print(severity Severity, format string, args ...any) {
 	if !p.Shows(severity) {
 		return
 	}
-	fmt.Fprintln(p.Stream(severity), prefixes[severity]+printable.Lines(fmt.Sprintf(format, args...)))
+	stream := p.Stderr
+	if severity == Progress || severity == Note && p.IsStderrForErrors {
+		stream = p.Stdout
+	}
+	fmt.Fprintln(stream, prefixes[severity]+printable.Lines(fmt.Sprintf(format, args...)))
 }
