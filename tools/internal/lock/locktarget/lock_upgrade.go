@@ -38,11 +38,14 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 		rest := strings.TrimPrefix(pattern, "-")
 		pattern = strings.TrimSuffix(pattern, rest) + strings.TrimLeft(rest, "@") // as in @//db:prod
 		// An unset variable must not select all that lies below the working directory.
-		if rest == "" {
+		if strings.TrimLeft(rest, "@") == "" {
 			return errors.New("--root and --like need a pattern, such as //live/dev/... Use --tree to list the directories")
 		}
 		absolute := bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir))
-		if absolute != pattern && strings.HasSuffix(absolute, "//") { // the top directory, which pin.Widen must tell from //$UNSET
+		switch { // pin.Widen must see the final slash of live/$UNSET, and tell the top directory from //$UNSET
+		case strings.HasSuffix(pattern, "/") && !strings.HasSuffix(absolute, "/"):
+			absolute += "/"
+		case !strings.HasSuffix(pattern, "/") && strings.HasSuffix(absolute, "//"):
 			absolute += "."
 		}
 		patterns = append(patterns, absolute)
