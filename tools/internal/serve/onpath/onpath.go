@@ -100,7 +100,8 @@ func isLinkOrCopy(path, helper string) bool {
 // interpreter is Bash or none, because dash drops variables such as TF_VAR_db-name and TF_TOKEN_my-host_dev. With -p, Bash reads
 // neither BASH_ENV nor exported functions. It changes an exported SHELLOPTS or BASHOPTS, which the script can undo only on Linux.
 func interpreter() string {
-	if runtime.GOOS == "windows" || !fsutil.Exists("/bin/bash") || os.Getenv("SHELLOPTS")+os.Getenv("BASHOPTS") != "" {
+	losesOptions := runtime.GOOS != "linux" && os.Getenv("SHELLOPTS")+os.Getenv("BASHOPTS") != ""
+	if runtime.GOOS == "windows" || !fsutil.Exists("/bin/bash") || losesOptions {
 		return ""
 	}
 	return "/bin/bash -p"
