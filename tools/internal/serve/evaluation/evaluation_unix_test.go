@@ -56,7 +56,8 @@ func parse(text []byte) ([]byte, error) {
 	var request struct{ Escape, Unescape fact.Facts }
 	err := json.Unmarshal(text, &request)
 	return fact.Encode(map[string]any{
-		"error": "", "rulesets": []string{}, "warnings": []string{}, "escaped": request.Escape.Escaped(), "unescaped": request.Unescape.Unescaped(),
+		"error": "", "rulesets": []string{}, "warnings": []string{},
+		"escaped": request.Escape.Escaped(), "unescaped": request.Unescape.Unescaped(),
 	}), err
 }
 
@@ -162,7 +163,9 @@ use_repo_rule("//:a.bzl", "a")(name = "a")`), usual},
 		"the more specific line": {
 			appends(".bazelrc", "build "+ourFlag+"version=1.5.7\ncommon "+ourFlag+"version=1.9.5\ntest "+ourFlag+"version=1.9.5"), forced,
 		},
-		"an import":     {all(appends("a.rc", "build "+ourFlag+"fast_plans=false"), appends(".bazelrc", "import %workspace%/a.rc")), usual + " slow"},
+		"an import": {
+			all(appends("a.rc", "build "+ourFlag+"fast_plans=false"), appends(".bazelrc", "import %workspace%/a.rc")), usual + " slow",
+		},
 		"a negation":    {appends(".bazelrc", "build --no@rules_tf_mirror//tf:fast_plans "+ourFlag+"on_demand"), usual + " slow"},
 		"a comment":     {appends(".bazelrc", "build -k # "+ourFlag+"version=1.5.7"), usual},
 		"unused config": {appends(".bazelrc", "build:old "+ourFlag+"version=1.5.7 --platforms=//:a --vendor_dir=a"), usual},
@@ -207,17 +210,17 @@ func TestBazelDecides(t *testing.T) {
 		"a list that changes":   tags("a = []\ntf.download(exclude_versions = a)\na.append('acme/widget:1.0.0')"),
 		"another repository":    downloads(`mirror_json = "@a//:a.json"`),
 		"a label in tf.local":   tags(`tf.local(terraform = "//:terraform")`),
-		"another helper": module(`use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror").local(binary = "//:BUILD.bazel", platform = "` +
-			evaluationtest.Platform + `")`),
-		"an unlocked provider":     replaces("providers.json", "1.0.0", "1.1.0"),
-		"an unlocked tool":         downloads(`other_versions = ["1.6.6"]`),
-		"an unlocked module":       tags(`tf.module(source = "acme/net/aws")`),
-		"another platform":         replaces("tf.MODULE.bazel", evaluationtest.Platform, "plan9_386"),
-		"a dependency's package":   all(locksGadget, module(`bazel_dep(name = "dep")`)),
-		"a conflict":               appends("providers.json", "\n<<<<<<< a\n=======\n>>>>>>> b"),
-		"no lock file":             removes("MODULE.bazel.lock"),
-		"a cut-off lock file":      replaces("MODULE.bazel.lock", "\n}", ""),
-		"an interrupted repair":    appends("MODULE.bazel.lock.cut-off", ""),
+		"another helper": module(`use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror").local(` +
+			`binary = "//:BUILD.bazel", platform = "` + evaluationtest.Platform + `")`),
+		"an unlocked provider":   replaces("providers.json", "1.0.0", "1.1.0"),
+		"an unlocked tool":       downloads(`other_versions = ["1.6.6"]`),
+		"an unlocked module":     tags(`tf.module(source = "acme/net/aws")`),
+		"another platform":       replaces("tf.MODULE.bazel", evaluationtest.Platform, "plan9_386"),
+		"a dependency's package": all(locksGadget, module(`bazel_dep(name = "dep")`)),
+		"a conflict":             appends("providers.json", "\n<<<<<<< a\n=======\n>>>>>>> b"),
+		"no lock file":           removes("MODULE.bazel.lock"),
+		"a cut-off lock file":    replaces("MODULE.bazel.lock", "\n}", ""),
+		"an interrupted repair":  appends("MODULE.bazel.lock.cut-off", ""),
 		"a fact that would change": func(b *bed) {
 			b.Write("providers.json", `["acme/widget:~> 1.0", {"locked": "resolve/`+evaluationtest.Widget+`/~> 1.0", "version": "1.0.0"}]`)
 		},
@@ -229,14 +232,15 @@ func TestBazelDecides(t *testing.T) {
 		},
 		"an undeclared version":        rc("build " + ourFlag + "version=1.6.6"),
 		"a config in use":              rc("common --config a\nbuild:a --config=b\nbuild:b " + ourFlag + "version=1.5.7"),
-		"a config and a wrapper":       all(rc("build:b "+ourFlag+"version=1.5.7"), appends("tools/bazel", `exec "$BAZEL_REAL" --config=$A "$@"`)),
+		"a config and a wrapper":       all(rc("build:b --platforms=//:a"), appends("tools/bazel", `exec "$BAZEL_REAL" --config=$A "$@"`)),
 		"a wrapper's vendor directory": all(rc("common:b --vendor_dir=a"), appends("tools/bazel", `exec "$REAL" $OPTIONS`)),
-		"a conditional import":         all(appends("a.rc", "build "+ourFlag+"version=1.5.7"), rc("try-import-if-bazel-version >=9 %workspace%/a.rc")),
-		"a relative import":            rc("import a.rc"),
-		"another host platform":        rc("build --host_platform=//:a"),
-		"a vendor directory":           rc("common --vendor_dir=vendor"),
-		"an overridden module":         rc("common --override_module=rules_tf_mirror=/a"),
-		"a script as Bazel":            func(b *bed) { b.bazel = b.Path("a.sh"); b.Write("a.sh", `exec bazel --bazelrc=a "$@"`) },
+		"a conditional import": all(appends("a.rc", "build "+ourFlag+"version=1.5.7"),
+			rc("try-import-if-bazel-version >=9 %workspace%/a.rc")),
+		"a relative import":     rc("import a.rc"),
+		"another host platform": rc("build --host_platform=//:a"),
+		"a vendor directory":    rc("common --vendor_dir=vendor"),
+		"an overridden module":  rc("common --override_module=rules_tf_mirror=/a"),
+		"a script as Bazel":     func(b *bed) { b.bazel = b.Path("a.sh"); b.Write("a.sh", `exec bazel --bazelrc=a "$@"`) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
@@ -315,7 +319,7 @@ func TestCheckNeedsTheFilesOfItsBase(t *testing.T) {
 		"the choice of Bazel": {all(), appends(".bazelversion", "7.0.0"), false},
 		"an rc file":          {all(), appends(".bazelrc", "common --later"), false},
 		"a local module":      {appends("MODULE.bazel", `local_path_override(module_name = "a", path = "a")`), all(), false},
-		"an attribute":        {replaces("BUILD.bazel", `_lock")`+"\ntf_providers_lock(", `_lock")`+"\ntf_providers_lock(lock_files = True, "), all(), false},
+		"an attribute":        {replaces("BUILD.bazel", "(name", "(lock_files = True, name"), all(), false},
 		"a macro of the team": {replaces("BUILD.bazel", "@rules_tf_mirror//tf:", "//:"), all(), false},
 		"another name":        {replaces("BUILD.bazel", `"providers_lock"`, `"other"`), all(), false},
 	} {
