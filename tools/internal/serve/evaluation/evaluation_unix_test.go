@@ -144,6 +144,8 @@ func TestSetupsThatNeedNoBazel(t *testing.T) {
 git_override(module_name = "rules_go", commit = "a")
 go = use_extension("@rules_go//go:extensions.bzl", "go_sdk")
 go.download(version = "1")
+use_repo(go, "a", b = "c")
+register_toolchains("@a//:all", dev_dependency = True)
 override_repo(go, "a")
 use_repo_rule("//:a.bzl", "a")(name = "a")`), usual},
 		"a surplus fact":   {locksGadget, usual},
@@ -189,6 +191,12 @@ func TestBazelDecides(t *testing.T) {
 	for name, edit := range map[string]func(*bed){
 		"invalid syntax":        module("("),
 		"an unknown function":   module("later()"),
+		"a wrong argument":      module("bazel_dep(name = 3)"),
+		"a misspelled argument": module(`bazel_dep(name = "a", verison = "1")`),
+		"a positional argument": module("register_toolchains(3)"),
+		"a late module":         module(`module(name = "a")`),
+		"an unknown repository": tags(`use_repo(tf, "a")`),
+		"a repeated repository": tags(`use_repo(tf, "tf_toolchains", rules_tf_mirror = "tf_toolchains")`),
 		"a function":            module("f = lambda: 1"),
 		"an endless loop":       module("[0 for a in range(9999) for b in range(9999) for c in range(9999) if False]"),
 		"an endless built-in":   module("max(range(1 << 60))"),

@@ -17,7 +17,10 @@ import (
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 )
 
-const extensionName = "tf_repositories"
+const (
+	extensionName = "tf_repositories"
+	hubName       = "tf_toolchains"
+)
 
 // served is the result of served_settings in tf/private/repositories/hub_settings.bzl.
 type served struct {
@@ -101,7 +104,7 @@ func (c checkout) callSettings(i *interpreter) (s served, _ error) {
 	if err != nil {
 		return s, err
 	}
-	hub := starlark.String(textOf(i.repositories["tf_toolchains"]["description"]))
+	hub := starlark.String(textOf(i.repositories[hubName]["description"]))
 	description, err := starlark.Call(i.thread, starlarkjson.Module.Members["decode"], starlark.Tuple{hub}, nil)
 	if err != nil {
 		return s, err

@@ -1,6 +1,7 @@
 package evaluation
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -70,6 +71,7 @@ type moduleRun struct {
 	usages   []usage
 	altered  []usage // by inject_repo, override_repo or isolate
 	usedTags []usedTag
+	imported []string // the names of repositories
 }
 
 func runModuleFile(f *files) (moduleFile, error) {
@@ -127,7 +129,7 @@ func (r *moduleRun) globals() starlark.StringDict {
 		"use_extension":    function(r.useExtension),
 		"use_repo_rule":    function(func(starlark.Tuple, starlark.StringDict) (starlark.Value, error) { return ignored, nil }),
 
-		"register_execution_platforms": ignored, "register_toolchains": ignored, "use_repo": ignored,
+		"register_execution_platforms": ignored, "register_toolchains": ignored, "use_repo": procedure(r.useRepo),
 	}
 	for _, name := range []string{"git_override", "local_path_override", "multiple_version_override", "single_version_override"} {
 		globals[name] = procedure(func(_ starlark.Tuple, attrs starlark.StringDict) error {
@@ -137,6 +139,9 @@ func (r *moduleRun) globals() starlark.StringDict {
 			}
 			return nil
 		})
+	}
+	for name, s := range signatures {
+		globals[name] = s.guard(globals[name])
 	}
 	return globals
 }
@@ -157,7 +162,40 @@ func refuseOurFlags(args starlark.Tuple, attrs starlark.StringDict) error {
 }
 
 func (r *moduleRun) module(_ starlark.Tuple, attrs starlark.StringDict) error {
+	if len(r.usages)+len(r.imported) > 0 {
+		return unsupported("module is not the first call")
+	}
 	r.name = textOf(attrs["name"])
+	return r.addImport(cmp.Or(textOf(attrs["repo_name"]), r.name))
+}
+
+// addImport fails if a repository's name is taken.
+func (r *moduleRun) addImport(name string) error {
+	if slices.Contains(r.imported, name) {
+		return unsupported("the name %s is used twice", name)
+	}
+	r.imported = append(r.imported, name)
+	return nil
+}
+
+func (r *moduleRun) useRepo(args starlark.Tuple, renamed starlark.StringDict) error {
+	if len(args) == 0 || args[0].Type() != (usage{}).Type() {
+		return unsupported("this use_repo")
+	}
+	for _, name := range args[1:] {
+		if renamed.Has(textOf(name)) {
+			return unsupported("the name %s is used twice", name)
+		}
+		renamed[textOf(name)] = name
+	}
+	for name, exported := range renamed {
+		if textOf(exported) == "" || args[0].(usage).extension == extensionName && textOf(exported) != hubName {
+			return unsupported("the repository %s", exported)
+		}
+		if err := r.addImport(name); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -187,7 +225,10 @@ func (r *moduleRun) bazelDep(_ starlark.Tuple, attrs starlark.StringDict) error 
 	default:
 		r.rulesName = name
 	}
-	return nil
+	if attrs["repo_name"] == starlark.None {
+		return nil
+	}
+	return r.addImport(cmp.Or(textOf(attrs["repo_name"]), textOf(attrs["name"])))
 }
 
 // archiveOverride accepts for our module only what the installer writes. Patches or a prefix would give Bazel other files.
