@@ -30,11 +30,8 @@ const identitiesMethod = "GetResourceIdentitySchemas"
 // noSDKLogs keeps a provider's SDK from formatting trace logs that are then discarded.
 const noSDKLogs = "TF_LOG_SDK=off"
 
-// fewCollections saves aws about a quarter of the CPU time of its start and its schema.
-const fewCollections = "GOGC=400"
-
 // tuning is the default environment of providers in checks.
-var tuning = []string{fewCollections, noSDKLogs}
+var tuning = []string{"GOGC=400", noSDKLogs}
 
 // opaque carries any protobuf message unchanged, as unknown fields.
 type opaque = emptypb.Empty

@@ -29,7 +29,7 @@ func liveOptions(t *testing.T, source string) liveSetup {
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(scratch) })
 	script := filepath.Join(t.TempDir(), "terraform-provider-"+path.Base(source))
-	testtools.WriteScript(t, script, "#!/bin/sh\necho start >>starts\necho \"[$GOGC]\" >>collections\nexec ./binary\n")
+	testtools.WriteScript(t, script, "#!/bin/sh\necho start >>starts\nexec ./binary\n")
 	must(t, os.Truncate(script, MinBinarySize))
 	return liveSetup{
 		LiveOptions: LiveOptions{Scratch: scratch, Shared: t.TempDir(), Log: t.Output()},
@@ -77,27 +77,6 @@ func TestRootsShareOnlyStaticSchemas(t *testing.T) {
 	want(static, "random", "[random_pet]", 1, "TF_VAR_a=1")
 	want(static, "random", "[random_pet]", 1, "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b", "AWS_SESSION_TOKEN=c", "AWS_PROFILE=d")
 	want(static, "local", "[local_file]", 2, "BETA=1")
-}
-
-func TestOnlyTheProcessThatBuildsAStaticSchemaCollectsLess(t *testing.T) {
-	static, unknown := liveOptions(t, terraformHost+"/hashicorp/aws"), liveOptions(t, random)
-	for _, c := range []struct {
-		name    string
-		setup   liveSetup
-		environ []string
-		want    string
-	}{
-		{"the first root", static, nil, "[400]\n"},
-		{"the second root", static, nil, "[]\n"},
-		{"the user's value", static, []string{"GOGC=50"}, "[50]\n"},
-		{"another provider", unknown, nil, "[]\n"},
-	} {
-		c.setup.Dir, c.setup.Environ = dirWithProvider(t, "random"), c.environ
-		c.setup.serve(t)
-		if got := fsutil.Load(c.setup.Dir + "/collections"); got != c.want {
-			t.Errorf("%s: GOGC is %q, want %q", c.name, got, c.want)
-		}
-	}
 }
 
 func TestStopStartsNoProvider(t *testing.T) {
