@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // BenchmarkShortCommand alternates plain Terraform and .rules_tf_mirror/bin/terraform in an applied root module with hashicorp/random
@@ -36,12 +35,9 @@ func BenchmarkShortCommand(b *testing.B) {
 	short.wantNoBazel()
 }
 
-// withShortCommands puts the scripts first on PATH. It hides that the runner's launcher passes --bazelrc, which would make every command
-// ask Bazel.
+// withShortCommands puts the scripts first on PATH.
 func (j runner) withShortCommands() runner {
-	bazel := filepath.Join(j.home, "users-bazel")
-	testtools.WriteScript(j.B, bazel, "#!/bin/sh\nexec bazel \"$@\"\n")
-	j.env = append(j.env, "BAZEL="+bazel, "PATH="+j.ws.Path(".rules_tf_mirror/bin")+":"+filepath.Join(j.home, "bin")+":"+j.path)
+	j.env = append(j.env, "BAZEL=bazel", "PATH="+j.ws.Path(".rules_tf_mirror/bin")+":"+filepath.Join(j.home, "bin")+":"+j.path)
 	return j
 }
 

@@ -63,14 +63,12 @@ func runShortCommand(ctx context.Context, ws *workspace.Workspace, line string) 
 }
 
 // writeClient returns a script through which a short command reaches the example's server and repository cache, and not the user's.
-// A second script has the options: a short command would leave everything to a Bazel that it sees getting --bazelrc.
 func writeClient(ws *workspace.Workspace) (string, error) {
-	client, withOptions, rc := ws.OutputBase+".sh", ws.OutputBase+".options.sh", ws.OutputBase+".bazelrc"
+	client, rc := ws.OutputBase+".sh", ws.OutputBase+".bazelrc"
 	options := fmt.Sprintf("common --repository_cache='%s' %s\n", ws.RepositoryCache, strings.Join(ws.Flags, " "))
 	const script = "#!/bin/sh\nunset XDG_CACHE_HOME\nexec '%s' --bazelrc='%s' --output_base='%s' %s \"$@\"\n"
 	return client, errors.Join(
 		os.WriteFile(rc, []byte(options), 0o644),
-		os.WriteFile(withOptions, fmt.Appendf(nil, script, ws.Bazel, rc, ws.OutputBase, ws.LauncherOptions()), 0o755),
-		os.WriteFile(client, fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\"\n", withOptions), 0o755),
+		os.WriteFile(client, fmt.Appendf(nil, script, ws.Bazel, rc, ws.OutputBase, ws.LauncherOptions()), 0o755),
 	)
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Line is a line of options.
@@ -15,7 +17,7 @@ type Line struct {
 	Config  string // what follows the colon in build:ci
 	Words   []string
 
-	// IsUncertain says that only some releases of Bazel read the line.
+	// IsUncertain says that Bazel may not read the line, as in some of its releases.
 	IsUncertain bool
 }
 
@@ -41,11 +43,30 @@ type Options struct {
 	workspace string
 }
 
-// Read passes each file to watch before it reads that file, which need not exist.
-func Read(workspace string, watch func(file string)) Options {
+// scriptedFile finds an rc file that a script names. The path is empty unless it is absolute, and has no variable.
+var scriptedFile = lazyregexp.New(`--bazelrc(?:[= ](?:"(/[^"$\\\x60]*)"|'(/[^']*)'|(/[\w./+@-]*))(?:\s|$))?`)
+
+// Read passes each file to watch before it reads that file, which need not exist. scripts is the text of those that start Bazel, and may
+// be empty. The options in it that select rc files may stand in any of its branches.
+func Read(workspace, scripts string, watch func(file string)) Options {
 	o := Options{workspace: workspace}
-	for _, file := range []string{"/etc/bazel.bazelrc", filepath.Join(workspace, ".bazelrc"), filepath.Join(os.Getenv("HOME"), ".bazelrc")} {
-		o.add([]string{file}, false, watch)
+	mayBeSkipped := func(flag string) bool {
+		return strings.Contains(scripts, flag) || strings.Contains(scripts, "--ignore_all_rc_files")
+	}
+	o.add([]string{"/etc/bazel.bazelrc"}, mayBeSkipped("--nosystem_rc"), watch)
+	o.add([]string{filepath.Join(workspace, ".bazelrc")}, mayBeSkipped("--noworkspace_rc"), watch)
+	o.add([]string{filepath.Join(os.Getenv("HOME"), ".bazelrc")}, mayBeSkipped("--nohome_rc"), watch)
+	for line := range strings.Lines(scripts) {
+		if strings.HasPrefix(strings.TrimSpace(line), "#") {
+			continue
+		}
+		for _, match := range scriptedFile.FindAllStringSubmatch(line, -1) {
+			if file := match[1] + match[2] + match[3]; file == "" {
+				o.IsUnclear = true
+			} else {
+				o.add([]string{file}, true, watch)
+			}
+		}
 	}
 	for file := range strings.FieldsFuncSeq(os.Getenv("BAZELRC"), func(c rune) bool { return c == ',' }) {
 		o.IsUnclear = o.IsUnclear || !filepath.IsAbs(file)

@@ -17,7 +17,7 @@ import (
 func (co checkout) templateReader(ctx context.Context) func(fact.Module, string) (*fact.Template, error) {
 	shelf := module.Shelf{Tool: co.Lock.Request.Tool, Facts: co.facts, Source: co.Lock.Source}
 	shelf.Cached = func(sha256 string) []string {
-		return bazel.CachedArchives(co.Executable, bazelrc.Read(co.dir, func(string) {}).RepositoryCaches(), sha256)
+		return bazel.CachedArchives(co.Executable, bazelrc.Read(co.dir, "", func(string) {}).RepositoryCaches(), sha256)
 	}
 	return func(call fact.Module, digest string) (*fact.Template, error) {
 		return co.texts.Read(ctx, shelf, call, digest)

@@ -102,6 +102,14 @@ func all(edits ...func(*bed)) func(*bed) {
 	}
 }
 
+// scripts makes Bazel a script that passes some startup options, in which %s stands for the checkout.
+func scripts(options string) func(*bed) {
+	return func(b *bed) {
+		b.bazel = b.Path("a.sh")
+		b.Write("a.sh", "exec bazel "+strings.ReplaceAll(options, "%s", b.Dir)+` "$@"`)
+	}
+}
+
 func locksGadget(b *bed) { b.LockProvider(gadget, "2.0.0") }
 
 func TestSettingsLeadToTheStore(t *testing.T) {
@@ -171,7 +179,11 @@ use_repo_rule("//:a.bzl", "a")(name = "a")`), usual},
 		"a negation":    {appends(".bazelrc", "build --no@rules_tf_mirror//tf:fast_plans "+ourFlag+"on_demand"), usual + " slow"},
 		"a comment":     {appends(".bazelrc", "build -k # "+ourFlag+"version=1.5.7"), usual},
 		"unused config": {appends(".bazelrc", "build:old "+ourFlag+"version=1.5.7 --platforms=//:a --vendor_dir=a"), usual},
-		"a wrapper":     {appends("tools/bazel", `exec "$BAZEL_REAL" "$@"`), usual},
+		"a script's rc file": {
+			all(scripts(`--nosystem_rc --bazelrc="%s/a.rc"`), appends("a.rc", "build -k"), appends(".bazelrc", "build "+ourFlag+"version=1.5.7")),
+			forced,
+		},
+		"a wrapper": {appends("tools/bazel", `exec "$BAZEL_REAL" "$@"`), usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
@@ -244,11 +256,13 @@ func TestBazelDecides(t *testing.T) {
 		"a wrapper's vendor directory": all(rc("common:b --vendor_dir=a"), appends("tools/bazel", `exec "$REAL" $OPTIONS`)),
 		"a conditional import": all(appends("a.rc", "build "+ourFlag+"version=1.5.7"),
 			rc("try-import-if-bazel-version >=9 %workspace%/a.rc")),
-		"a relative import":     rc("import a.rc"),
-		"another host platform": rc("build --host_platform=//:a"),
-		"a vendor directory":    rc("common --vendor_dir=vendor"),
-		"an overridden module":  rc("common --override_module=rules_tf_mirror=/a"),
-		"a script as Bazel":     func(b *bed) { b.bazel = b.Path("a.sh"); b.Write("a.sh", `exec bazel --bazelrc=a "$@"`) },
+		"a relative import":            rc("import a.rc"),
+		"another host platform":        rc("build --host_platform=//:a"),
+		"a vendor directory":           rc("common --vendor_dir=vendor"),
+		"an overridden module":         rc("common --override_module=rules_tf_mirror=/a"),
+		"a script's computed rc file":  scripts(`--bazelrc="%s/$SITE.rc"`),
+		"a flag in a script's rc file": all(scripts("--bazelrc=%s/a.rc"), appends("a.rc", "build "+ourFlag+"version=1.5.7")),
+		"a flag that a script skips":   all(scripts("--noworkspace_rc"), rc("build "+ourFlag+"version=1.5.7")),
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)

@@ -30,15 +30,14 @@ const ownRepositories = `--(?:vendor_dir|nofetch|fetch=)`
 var (
 	needsOwnRepositories = lazyregexp.New(`(?m)^[^#\n]*` + ownRepositories)
 
-	// changesModules matches the options that make Bazel read other modules, tags or rc files.
+	// changesModules matches the options that make Bazel read other modules or tags.
 	changesModules = lazyregexp.New(
-		`(?m)^[^#\n]*(?:--(?:bazelrc|override_module|override_repository|inject_repository|ignore_dev_dependency)|` + ownRepositories + `)`)
+		`(?m)^[^#\n]*(?:--(?:override_module|override_repository|inject_repository|ignore_dev_dependency)|` + ownRepositories + `)`)
 
 	// changesSettings matches the options that apply reads. Our other flags do not affect a short command.
 	changesSettings = lazyregexp.New(`(?m)^[^#\n]*(?://tf:(?:version|fast_plans)|--(?:host_platform|platforms)\b)`)
 
 	computesConfig = lazyregexp.New(`--config[= ]\S*\$`)
-	skipsRcFiles   = lazyregexp.New(`--(?:no(?:home|workspace|system)_rc|ignore_all_rc_files)`)
 )
 
 // commands are those whose lines reach `bazel run`. A later one wins.
@@ -50,12 +49,12 @@ func readOptions(r Request, rulesName string, watch func(file string)) (options,
 		watch(file)
 		o.paths = append(o.paths, file)
 	}
-	rc := bazelrc.Read(r.Workspace, note)
 	scripts, hasWrapper := scriptsAroundBazel(r, note)
+	rc := bazelrc.Read(r.Workspace, scripts, note)
 	o.caches = cachesOf(r, rc)
 	switch {
 	case rc.IsUnclear:
-		return o, unsupported("an rc file imports a path that is relative, quoted or escaped")
+		return o, unsupported("the path of an rc file is relative, computed or escaped")
 	case !hasWrapper && os.Getenv("BAZEL_REAL") != "":
 		return o, unsupported("a script other than tools/bazel starts Bazel")
 	case changesModules.MatchString(scripts), changesSettings.MatchString(scripts):
@@ -63,7 +62,7 @@ func readOptions(r Request, rulesName string, watch func(file string)) (options,
 	}
 	for _, line := range linesThatMayApply(rc, scripts, hasWrapper) {
 		o.distdirs = append(o.distdirs, rc.Paths(line, "--distdir")...)
-		isPlain := line.Config == "" && !line.IsUncertain && !skipsRcFiles.MatchString(scripts)
+		isPlain := line.Config == "" && !line.IsUncertain
 		for _, word := range line.Words {
 			switch {
 			case changesModules.MatchString(word):
@@ -150,8 +149,8 @@ func cachesOf(r Request, rc bazelrc.Options) []string {
 // with a vendor directory, which may lack those of the archives.
 func Caches(r Request) []string {
 	unwatched := func(string) {}
-	rc := bazelrc.Read(r.Workspace, unwatched)
 	scripts, hasWrapper := scriptsAroundBazel(r, unwatched)
+	rc := bazelrc.Read(r.Workspace, scripts, unwatched)
 	hasOption := func(line bazelrc.Line) bool { return slices.ContainsFunc(line.Words, needsOwnRepositories.MatchString) }
 	lines := linesThatMayApply(rc, scripts, hasWrapper)
 	if rc.IsUnclear || needsOwnRepositories.MatchString(scripts) || slices.ContainsFunc(lines, hasOption) {
