@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
 )
 
 // BenchmarkShortCommand alternates plain Terraform and .rules_tf_mirror/bin/terraform in an applied root module with hashicorp/random

@@ -116,7 +116,15 @@ def _further_name(program):
     return "further/{}/{}".format(program["name"], version_name(program["version"] or program["constraint"]))
 
 def described_program(program, platform):
-    """An element of `further_programs` for one platform, as the helper's stage.Program reads it."""
+    """Describes a program to the helper.
+
+    Args:
+        program: an element of `further_programs`, as `hub_build` takes them.
+        platform: one of its platforms.
+
+    Returns:
+        A dict, as stage.Program reads it.
+    """
     found = program["programs"][platform]
     described = {name: found[name] for name in ["file", "missing", "sha256"] if name in found}
     described |= {"name": program["name"], "version": program["version"]}

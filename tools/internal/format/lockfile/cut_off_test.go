@@ -47,7 +47,7 @@ func (d fullDisk) lock(text string) {
 // expectRepair cuts a text off behind a part of it.
 func (d fullDisk) expectRepair(text, last, want string) {
 	d.Helper()
-	writeFile(d, d.path+cutOffSuffix, text[:strings.Index(text, last)+len(last)])
+	writeFile(d, d.path+CutOffSuffix, text[:strings.Index(text, last)+len(last)])
 	for _, wantRepair := range []bool{true, false} {
 		isRepaired, err := Repair(d.Context(), d.executable, d.path)
 		if got := fsutil.Load(d.path); err != nil || isRepaired != wantRepair || got != want {

@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/rulesarchive"
 	"rules_tf_mirror/tools/internal/serve/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -136,7 +138,11 @@ func (c *Checkout) SaveFacts() {
 func (c *Checkout) LockTool(name, version string) string {
 	sum := c.cache(name, "#!/bin/bash -p\necho "+version+` "$@"`)
 	tier := map[bool]string{true: "official", false: "checksum"}[name == "terraform"]
-	c.Facts["tool/"+name+"/"+version+"/"+Platform] = map[string]any{"download_url": "https://a.example/a.zip", "sha256": sum, "tier": tier}
+	parsed, err := provider.ParseVersion(version)
+	c.Must(err)
+	platform, err := provider.ParsePlatform(Platform)
+	c.Must(err)
+	c.Facts[fact.ToolKey(name, parsed, platform)] = map[string]any{"download_url": "https://a.example/a.zip", "sha256": sum, "tier": tier}
 	c.SaveFacts()
 	return store.ArchivePath(c.Cache, sum)
 }
@@ -144,10 +150,10 @@ func (c *Checkout) LockTool(name, version string) string {
 // LockProvider returns the provider's archive in the cache.
 func (c *Checkout) LockProvider(source, version string) string {
 	sum := c.cache("terraform-provider-"+filepath.Base(source)+"_v"+version, source+version)
-	c.Facts["package/"+source+"/"+version+"/"+Platform] = map[string]any{
+	c.Facts[fact.PackageKeyOf(source, version, Platform)] = map[string]any{
 		"download_url": "https://a.example/a.zip", "filename": "a.zip", "sha256": sum,
 	}
-	c.Facts["verified/"+source+"/"+version] = map[string]any{
+	c.Facts[fact.VerifiedKeyOf(source, version)] = map[string]any{
 		"other": []string{}, "signer": Signer, "tier": "community", "zh": map[string]string{Platform: sum},
 	}
 	c.SaveFacts()
