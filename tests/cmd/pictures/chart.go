@@ -29,8 +29,8 @@ type bar struct {
 }
 
 // tableHeader fixes the order of the columns, by which readFigures labels the bars.
-const tableHeader = "| | `.terraform.lock.hcl` | Fresh job: plain | Through Bazel | From a [thin bundle](../guides/bundle.md) " +
-	"| Warm: plain | Through Bazel | From an unpacked bundle |"
+const tableHeader = "| | `.terraform.lock.hcl` | Fresh job: plain | Short command | `bazel run` " +
+	"| Warm: plain | Short command | `bazel run` | Unpacked bundle |"
 
 // readFigures takes the figures from benchmarks.md, so that the chart cannot show another run, or round differently.
 func readFigures(input io.Reader) (figures, error) {
@@ -50,7 +50,7 @@ func readFigures(input io.Reader) (figures, error) {
 	processor := find("the processor", `on an idle ([^.]+ SHA instructions)`)
 	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+`, or`)
 	row := find("the row without a .terraform.lock.hcl",
-		regexp.QuoteMeta(tableHeader)+`[^#]*?\| One root module \| none \|`+strings.Repeat(` `+duration+`[^|]*\|`, 6))
+		regexp.QuoteMeta(tableHeader)+`[^#]*?\| One root module \| none \|`+strings.Repeat(` `+duration+`[^|]*\|`, 7))
 	if err != nil {
 		return figures{}, err
 	}

@@ -46,9 +46,9 @@ const benchmarksPage = `Single runs on an idle A & B
 without SHA instructions.
 
 ` + tableHeader + `
-|---|---|---|---|---|---|---|---|
-| One root module | none | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) |
-| | committed | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) |
+|---|---|---|---|---|---|---|---|---|
+| One root module | none | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) | 4.0 s (2.0) |
+| | committed | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s (1.0) |
 
 The default sends 56 requests, and takes 40.0 s, or 50.0 s with a committed file.
 `
