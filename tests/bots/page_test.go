@@ -177,8 +177,8 @@ func (m manager) find(file, text string) []dependency {
 // The workflow of the page has no mistake that actionlint knows.
 func TestWorkflow(t *testing.T) {
 	t.Parallel()
-	testtools.DependOn(t, "go.mod")
-	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", "-")
+	testtools.DependOn(t, "tests/cmd/actionlint")
+	cmd := exec.CommandContext(t.Context(), "go", "run", "-modfile=../cmd/actionlint/go.mod", "github.com/rhysd/actionlint/cmd/actionlint", "-")
 	cmd.Env = isolate.UserEnviron()
 	cmd.Stdin = strings.NewReader(blocks(t, "yaml")[0])
 	if out, err := cmd.CombinedOutput(); err != nil {

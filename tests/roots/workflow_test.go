@@ -36,8 +36,9 @@ var (
 )
 
 func TestWorkflowSyntax(t *testing.T) {
-	testtools.DependOn(t, "go.mod", "e2e/example/.github")
-	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", testWorkflow, deployWorkflow)
+	testtools.DependOn(t, "tests/cmd/actionlint", "e2e/example/.github")
+	cmd := exec.CommandContext(t.Context(), "go", "run", "-modfile=../cmd/actionlint/go.mod", "github.com/rhysd/actionlint/cmd/actionlint",
+		testWorkflow, deployWorkflow)
 	cmd.Env = isolate.UserEnviron()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
