@@ -31,8 +31,8 @@ def tf_providers_lock(
         lock_files: whether to write a `.terraform.lock.hcl` in each root module of `requirements`. The file covers all platforms, so
             `terraform init -lockfile=readonly` passes. Its versions stay until you upgrade. With a pattern, no file is created for a
             Terragrunt unit, or for a module that is only called by others.
-        mirror_json: the file to generate for `mirror_json` of `tf.download`, relative to this package. It lists the required providers and
-            remote modules, and what requires each. Strings that you add by hand are preserved.
+        mirror_json: the file to generate for `mirror_json` of `tf.download`, relative to this package. It lists the packages of all
+            directories' locked versions. Strings that you add by hand are preserved.
         requirements: the root modules to read, as paths relative to this package, or `.`. Their test files and all local or remote modules
             that they call are read too. A pattern such as `...` or `live/...` selects the modules and Terragrunt units below it, with
             [some exceptions](locking.md#directories), such as those that Git ignores. It adds no requirements if your whole list is in

@@ -102,17 +102,8 @@ def tf_root_module(
         **kwargs):
     """Declares a root module with one state and one set of variables.
 
-    The target runs any Terraform command:
-
-        bazel run //live:prod -- plan
-        bazel run //live:prod -- apply
-        bazel run //live:prod -- state list
-
-    `apply` uses [the saved plan](plan-and-apply.md). If that is missing or stale, it normally plans again and prompts.
-
-    Terraform runs in the module's source directory, unless the module is *staged*: it then runs in a copy. That happens, for example, if
-    Bazel generates an input or you use `tfvars_deps`. Paths in arguments are relative to your working directory. Saved plans and
-    `TF_DATA_DIR` are kept in `.bazel-tf`, which Git ignores. Local state is kept in the directory of the target's package.
+    The target [runs any Terraform command](plan-and-apply.md), as in `bazel run //live:prod -- plan`. Paths in arguments are relative to
+    your working directory.
 
     Args:
         name: name of the target.
@@ -141,14 +132,12 @@ def tf_root_module(
         backend_files: files with additional backend settings, as for `-backend-config=FILE`. Later files take precedence.
         backend_config: literal backend settings, such as `{"key": "prod"}`. They take precedence over `backend_files`.
         plan_checks: [`tf_check` targets](checks.md) to run on each plan. Their last argument is the path of the plan's JSON. If a check
-            fails, `plan` fails, and `apply` and `destroy` refuse to proceed. To override a check, pass `--override-check=NAME` to the
-            command.
+            fails, `plan` fails, and `apply` and `destroy` refuse to proceed.
         built_providers: additional `tf_provider` targets that the state may need. `//:sync` keeps them until you pass `--prune`.
-        abandoned_states: the locations of states that you [leave behind on purpose](moving.md), such as `["acme-state/db/prod"]`. If the
-            state's address changes and the old location is not listed here, `plan` refuses to start from an empty state.
+        abandoned_states: the locations of states that you [leave behind on purpose](moving.md#left-states), such as
+            `["acme-state/db/prod"]`.
         tfvars_contents: sets variables to the contents of files, without the final newline, such as `{"digest": "//app:image.digest"}`.
         before_apply: [executables to run](artifacts.md) in order between the approval of a plan and its apply, such as `["//app:push"]`.
-            They are skipped for an empty plan or a destroy.
         **kwargs: common attributes, such as `env` and `testonly`. In `env`, `$(rootpath LABEL)` expands to the file's absolute path.
     """
     if type(backend_config) != "dict":

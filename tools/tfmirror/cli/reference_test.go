@@ -77,7 +77,7 @@ func rulesPage(t *testing.T) string {
 	writeDefinitions(&page, tags, "### tfmirror.", "attrs")
 
 	page.WriteString("\n## Rules for BUILD files\n\nLoad these rules from `@rules_tf_mirror//tf:defs.bzl`. " +
-		"Both accept Bazel's common attributes.\n")
+		"Both take a `name`, and Bazel's common attributes.\n")
 	_, macros := readBzl(t, "tf/private/rules/mirror_macros.bzl")
 	writeMacros(&page, macros, isMirrorMacro)
 	return page.String()
@@ -90,7 +90,7 @@ func targetRulesPage(t *testing.T) string {
 	var page strings.Builder
 	page.WriteString("# Rules of the Bazel targets\n\n" + generatedMark + "\n\n" +
 		"This page describes the optional Bazel targets' rules. For the module extension and `tf_providers_lock`, see\n" +
-		"[Rules](../reference/rules.md). `**kwargs` stands for Bazel's common attributes, such as `visibility`.\n")
+		"[Rules](../reference/rules.md). All take a `name`, and all but `rules_tf_toolchain` take Bazel's common attributes, `**kwargs`.\n")
 	doc, _ := readBzl(t, "tf/defs.bzl")
 	fmt.Fprintf(&page, "\n## Rules for BUILD files\n\n%s", doc)
 	for _, name := range []string{"module_macro", "root_module_macro", "glob", "archive_macro", "check_macros", "mirror_macros"} {
@@ -215,9 +215,9 @@ func attributeType(attribute *build.CallExpr) string {
 
 var (
 	argumentName = regexp.MustCompile(`(?m)^    (\S+): `)
-	// The signature says as much about these.
-	obviousArgument = regexp.MustCompile(
-		`(?m)^\* \S+: (name of the target|the standard Bazel attribute|additional tags|common attributes, such as .visibility.)\.\n`)
+	// Each page's introduction says as much about these.
+	obviousArgument = regexp.MustCompile(`(?m)^\* \S+(?: \(\w+\))?: ` +
+		`(name of the target|the standard Bazel attribute|additional tags|common attributes, such as .visibility.)\.\n`)
 	continuation = regexp.MustCompile(`(?m)^        `)
 )
 
@@ -234,18 +234,30 @@ func writeMacros(page *strings.Builder, statements []build.Expr, isSelected func
 		}
 		doc := strings.ReplaceAll(macro.Body[0].(*build.StringExpr).Value, "\n    ", "\n")
 		about, arguments, _ := strings.Cut(doc, "\nArgs:\n")
-		fmt.Fprintf(page, "\n### %s\n\n%s\n```starlark\n%s(\n", macro.Name, about, macro.Name)
-		for _, parameter := range macro.Params {
-			name, value, optional := strings.Cut(build.FormatString(parameter), " = ")
-			if optional {
-				name += " = " + cmp.Or(constants[value], value)
-			}
-			fmt.Fprintf(page, "    %s,\n", name)
-		}
+		fmt.Fprintf(page, "\n### %s\n\n%s", macro.Name, about)
 		arguments = continuation.ReplaceAllString(argumentName.ReplaceAllString(arguments, "* `$1`: "), "  ")
-		page.WriteString(")\n```\n")
+		for _, parameter := range macro.Params {
+			name, value, _ := strings.Cut(build.FormatString(parameter), " = ")
+			item := "* `" + name + "`"
+			arguments = strings.Replace(arguments, item+":", item+remarkOn(name, cmp.Or(constants[value], value))+":", 1)
+		}
 		if arguments = strings.TrimSpace(obviousArgument.ReplaceAllString(arguments, "")); arguments != "" {
 			fmt.Fprintf(page, "\n%s\n", arguments)
 		}
 	}
+}
+
+// remarkOn says what the default of a macro's parameter tells a reader. value is empty if it has none.
+func remarkOn(name, value string) string {
+	switch {
+	case name == "**kwargs", value == "None", value == `""`:
+		return ""
+	case value == "":
+		return " (mandatory)"
+	case value == "[]":
+		return " (list)"
+	case value == "{}":
+		return " (dict)"
+	}
+	return " (by default `" + value + "`)"
 }
