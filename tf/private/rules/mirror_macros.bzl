@@ -34,10 +34,9 @@ def tf_providers_lock(
         mirror_json: the file to generate for `mirror_json` of `tf.download`, relative to this package. It lists the packages of all
             directories' locked versions. Strings that you add by hand are preserved.
         requirements: the root modules to read, as paths relative to this package, or `.`. Their test files and all local or remote modules
-            that they call are read too. A pattern such as `...` or `live/...` selects the modules and Terragrunt units below it, with
-            [some exceptions](locking.md#directories), such as those that Git ignores. It adds no requirements if your whole list is in
-            `mirror`. If you name a single `.tf` or `.tf.json` file, `mirror_json` covers only that file, but `.terraform.lock.hcl`
-            covers its whole directory.
+            that they call are read too. A [pattern](locking.md#directories) such as `...` or `live/...` selects the modules and
+            Terragrunt units below it. If you name a single `.tf` or `.tf.json` file, `mirror_json` covers only that file, but
+            `.terraform.lock.hcl` covers its whole directory.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
     """

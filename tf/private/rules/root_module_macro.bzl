@@ -127,8 +127,7 @@ def tf_root_module(
         after: the root modules that [`//:roots`](many-roots.md) must apply before this one.
         tfvars_from: sets variables to the outputs of other root modules, such as `{"vpc_id": "//net:tf#vpc_id"}`. Each output is read from
             the state at run time. This implies `after`. A sensitive output requires a sensitive variable.
-        workspace: the Terraform workspace, which must already exist. If you set this, `backend_files` or `backend_config`, neither your
-            shell nor plain Terraform can [select another state](state.md) for the target.
+        workspace: the Terraform workspace, which must already exist. Like the next two, it [declares the state](state.md).
         backend_files: files with additional backend settings, as for `-backend-config=FILE`. Later files take precedence.
         backend_config: literal backend settings, such as `{"key": "prod"}`. They take precedence over `backend_files`.
         plan_checks: [`tf_check` targets](checks.md) to run on each plan. Their last argument is the path of the plan's JSON. If a check
