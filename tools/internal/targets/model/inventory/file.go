@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -114,34 +115,11 @@ func decode(text []byte, into any) error {
 	if err := decoder.Decode(into); err != nil {
 		return err
 	}
-	decoder = json.NewDecoder(bytes.NewReader(text))
-	if key, found := duplicateKey(decoder); found {
-		return fmt.Errorf("line %d: duplicate key %q", textfile.Line(text, int(decoder.InputOffset())), key)
+	err := jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowInvalidUTF8(true)).SkipValue()
+	if repeated, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		return fmt.Errorf("line %d: duplicate key %q", textfile.Line(text, int(repeated.ByteOffset)), repeated.JSONPointer.LastToken())
 	}
-	return nil
-}
-
-// duplicateKey reads one valid value, up to the first key that an object in it has twice.
-func duplicateKey(decoder *json.Decoder) (key string, found bool) {
-	opening, _ := decoder.Token()
-	if _, isNested := opening.(json.Delim); !isNested {
-		return "", false
-	}
-	isSeen := map[json.Token]bool{}
-	for decoder.More() {
-		if opening == json.Delim('{') {
-			name, _ := decoder.Token()
-			if isSeen[name] {
-				return fmt.Sprint(name), true
-			}
-			isSeen[name] = true
-		}
-		if key, found := duplicateKey(decoder); found {
-			return key, true
-		}
-	}
-	_, _ = decoder.Token() // the closing bracket
-	return "", false
+	return err
 }
 
 func invalid(cause error) error {
