@@ -1,11 +1,11 @@
 package digest
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Cache hashes a file once, unless it is replaced or written meanwhile. An artifact can have gigabytes. The zero value is
@@ -13,8 +13,8 @@ import (
 type Cache struct{ entries map[string]cached }
 
 type cached struct {
-	info fs.FileInfo
-	sum  string
+	identity fsutil.Identity
+	sum      string
 }
 
 // File is the function File, with the cache.
@@ -33,11 +33,11 @@ func (c *Cache) SHA256(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	info, err := os.Stat(file)
+	identity, err := fsutil.IdentityOf(file)
 	if err != nil {
 		return "", err
 	}
-	if old, found := c.entries[file]; found && isUnchanged(old.info, info) {
+	if old, found := c.entries[file]; found && old.identity == identity {
 		return old.sum, nil
 	}
 	sum, err := provider.FileSHA256(file)
@@ -47,10 +47,6 @@ func (c *Cache) SHA256(file string) (string, error) {
 	if c.entries == nil {
 		c.entries = map[string]cached{}
 	}
-	c.entries[file] = cached{info, sum}
+	c.entries[file] = cached{identity, sum}
 	return sum, nil
-}
-
-func isUnchanged(old, now fs.FileInfo) bool {
-	return os.SameFile(old, now) && old.Size() == now.Size() && old.ModTime().Equal(now.ModTime())
 }
