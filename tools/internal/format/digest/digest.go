@@ -20,13 +20,13 @@ func Of(values ...any) string {
 // File returns the hash and the mode of a regular file. It is empty for anything else.
 func File(file string) string { return new(Cache).File(file) }
 
-// StatDir returns a digest of the Stat of each file in and below a directory.
+// StatDir returns a digest of the Stat of each file in and below a directory. It stays when the directory is moved.
 func StatDir(dir string) string {
 	files := map[string]string{}
 	for _, name := range fsutil.ListFiles(dir) {
 		files[name] = Stat(filepath.Join(dir, name))
 	}
-	return Of(dir, files)
+	return Of(files)
 }
 
 // Stat returns the size, modification time and mode of a file. It is empty if there is no such file.

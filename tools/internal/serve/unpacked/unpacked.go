@@ -9,9 +9,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -79,30 +77,6 @@ func (p Package) ZipHash() provider.Hash {
 	var stamp struct{ SHA256 string }
 	fsutil.LoadJSON(p.Stamp, &stamp)
 	return provider.ZipHash(stamp.SHA256)
-}
-
-// Hash returns the h1: checksum, and fails if the package has changed since Bazel unpacked it. A large provider takes seconds,
-// so the result is kept while the files keep their Identity.
-func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
-	if p.KnownHash != (provider.Hash{}) {
-		return p.KnownHash, nil
-	}
-	dir, err := CacheDir("checked-h1")
-	if err != nil {
-		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
-	}
-	files, err := Identity(p.Dir)
-	if err != nil {
-		return provider.Hash{}, err
-	}
-	text, err := fsutil.Once(filepath.Join(dir, digest.Of(files, digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
-		hash, err := p.notedOrComputedHash(ctx)
-		return []byte(hash.String()), err
-	})
-	if err != nil {
-		return provider.Hash{}, err
-	}
-	return provider.ParseHash(string(text))
 }
 
 // CacheDir creates one of with_mirror's directories in the user's cache, or in its substitute if that cannot be written.

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/staging"
@@ -51,7 +52,7 @@ func (p *Providers) hashChecked(ctx context.Context, dir, tail string) (provider
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	hash, err := once(note+".checked", func() (provider.Hash, error) {
+	hash, err := unpacked.HashOnce(note+".checked", func() (provider.Hash, error) {
 		return provider.HashChecked(dir, tail, func(path string, seen io.Writer) ([]byte, error) {
 			sum, checkpoints, err := checkpoint.Copy(ctx, seen, path)
 			p.keepCheckpoints(path, checkpoints)
@@ -61,7 +62,7 @@ func (p *Providers) hashChecked(ctx context.Context, dir, tail string) (provider
 	if err != nil {
 		return hash, err
 	}
-	_, err = once(note, func() (provider.Hash, error) { return hash, nil }) // spares hashOnce the work
+	_, err = unpacked.HashOnce(note, func() (provider.Hash, error) { return hash, nil }) // spares hashOnce the work
 	return hash, err
 }
 
@@ -71,7 +72,7 @@ func (p *Providers) hashOnce(ctx context.Context, dir string) (provider.Hash, er
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	return once(note, func() (provider.Hash, error) {
+	return unpacked.HashOnce(note, func() (provider.Hash, error) {
 		return provider.HashDirWith(dir, func(path string) ([]byte, error) {
 			var earlier checkpoint.List
 			fsutil.LoadJSON(p.checkpointsFile(path), &earlier)
@@ -88,19 +89,7 @@ func (p *Providers) runNote(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(p.t.RunDir(), digest.StatDir(dir)+".h1"), nil
-}
-
-// once is fsutil.Once for a hash.
-func once(note string, compute func() (provider.Hash, error)) (provider.Hash, error) {
-	text, err := fsutil.Once(note, func() ([]byte, error) {
-		hash, err := compute()
-		return []byte(hash.String()), err
-	})
-	if err != nil {
-		return provider.Hash{}, err
-	}
-	return provider.ParseHash(string(text))
+	return filepath.Join(p.t.RunDir(), digest.Of(dir, digest.StatDir(dir))+".h1"), nil
 }
 
 func (p *Providers) checkpointsFile(path string) string {
