@@ -59,3 +59,14 @@ func TestPruneOfAUnitThatRequiresNothing(t *testing.T) {
 	w.remove("prod/main.tf")
 	w.expectKept(map[string]string{"prod": "1.0.0"}, "--prune", "--root=//dev")
 }
+
+func TestPruneNamesTheOmittedRoots(t *testing.T) {
+	w := newTeam(t).startStack(false)
+	w.expectMentions(w.lock(codeInput, "--prune", appDev), map[string]int{appProd: 1, "--root=": 1})
+	w.lock(0, "--prune", appDev, appProd)
+
+	const module = "--root=//stacks/app:app"
+	w.addToStack(`[tf_root_module(name = name, module = ":app") for name in ["eu"]]`)
+	w.expectMentions(w.lock(codeInput, "--prune", appDev, appProd), map[string]int{module: 1, "--root=": 1})
+	w.lock(0, "--prune", appDev, appProd, module)
+}

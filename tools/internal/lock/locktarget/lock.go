@@ -105,6 +105,11 @@ func (o LockOptions) chooseAsAsked(ctx context.Context, g *gathered, catalog *pi
 	if err != nil {
 		return proposal{}, err
 	}
+	if o.Prune {
+		if err := c.plan.CheckPrune(); err != nil {
+			return proposal{}, err
+		}
+	}
 	return proposal{c, warnings}, cmp.Or(o.checkNamedProviders(c), c.plan.Checks.CheckExcluded())
 }
 

@@ -119,6 +119,9 @@ func (r *repository) run(o options) (*result, error) {
 	if err := checkRequest(res.plan); err != nil {
 		return nil, err
 	}
+	if err := res.plan.CheckPrune(); o.prune && err != nil {
+		return nil, err
+	}
 
 	var failures []pin.Failure
 	for {

@@ -2,6 +2,8 @@ package pin
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -9,6 +11,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // byLockDir returns the consumers that have a configuration, by the directory of their record. A module comes before its roots and its
@@ -37,6 +41,34 @@ func (p *Plan) SelectedDirectories() map[string]bool {
 		}
 	}
 	return selected
+}
+
+// ErrPartlySelected refuses --prune for only some root modules of a directory.
+var ErrPartlySelected = errors.New("--prune applies to whole directories, and --root selects only some root modules")
+
+// CheckPrune fails if --root selects a directory only in part, so that SelectedDirectories would leave it out.
+func (p *Plan) CheckPrune() error {
+	var dirs, flags []string
+	isWhole := p.SelectedDirectories()
+	for dir, consumers := range byLockDir(p.Consumers) {
+		isMeant := func(c *Consumer) bool { return p.Upgrade.Selects(c) && !p.Upgrade.subtractsRoots(c.Directory()) }
+		if isWhole[dir] || !slices.ContainsFunc(consumers, isMeant) {
+			continue
+		}
+		dirs = append(dirs, dir)
+		for _, c := range consumers {
+			for _, name := range p.Upgrade.omittedRoots(c.Directory()) {
+				flags = append(flags, "--root="+name)
+			}
+		}
+	}
+	if len(flags) == 0 {
+		return nil
+	}
+	slices.Sort(dirs)
+	slices.Sort(flags)
+	return fmt.Errorf("%w of %s. Once the others have applied the removal too, add: %s",
+		ErrPartlySelected, printable.Few(dirs), shell.Words(slices.Compact(flags)...))
 }
 
 // nextBook returns the records that hold the chosen versions.

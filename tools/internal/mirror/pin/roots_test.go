@@ -1,6 +1,10 @@
 package pin_test
 
-import "testing"
+import (
+	"testing"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
 
 // In these rows, sync manages the directory app. Its rules //app:dev and //app:prod list their versions.
 
@@ -33,6 +37,14 @@ func TestRootsWithRules(t *testing.T) {
 			r.environments("app", "dev prod qa")
 			r.lock("")
 			r.has("//app:qa", both("1.0.0"))
+		},
+		"--prune needs all roots of a directory, or none": func(r *repository) {
+			for _, roots := range []string{"--root=//app:dev", "--root=//... --root=-//app:prod"} {
+				r.refuses("--prune "+roots, pin.ErrPartlySelected)
+			}
+			r.lock("--prune --root=//app:dev --root=//app:prod")
+			r.lock("--prune --root=//app")
+			r.lock("--prune --root=//... --root=-//app:dev --root=-//app:prod")
 		},
 		"each of two calls keeps its version in a list that has both": func(r *repository) {
 			r.root("app", widgetAndNet+"; new=acme/net/aws 1.1.0")
