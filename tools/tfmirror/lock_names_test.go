@@ -15,6 +15,7 @@ func TestNameOfARegistryModule(t *testing.T) {
 	w.expect("dev", "net:1.1.0 widget:1.0.0")
 	w.expect("prod", "net:1.0.0 widget:1.0.0")
 	w.expectSame("--why", w.lock(0, "--why="+sourceNamed("net")), w.lock(0, "--why=net"))
+	w.expectMentions(w.lock(codeInput, "--upgrade=acme/net"), map[string]int{"--upgrade=" + sourceNamed("net"): 1})
 	w.relock("--upgrade=net:1.0.0")
 	w.expect("dev", "net:1.0.0 widget:1.0.0")
 

@@ -157,7 +157,7 @@ func (o LockOptions) checkNamedProviders(c choice) error {
 				text += "\nDid you mean --upgrade=" + pin.Short(source, tool)
 			}
 		}
-		for _, source := range modulesNamed(path.Base(r.Source), pin.EntriesOf(c.manifest, nil)) {
+		for _, source := range modulesNamed(path.Base(r.Source), c.manifest) {
 			text += "\nDid you mean --upgrade=" + pin.Short(source, tool)
 		}
 		return errors.New(text)
@@ -166,10 +166,10 @@ func (o LockOptions) checkNamedProviders(c choice) error {
 }
 
 // modulesNamed returns the registry modules with a name, such as terraform-aws-modules/vpc/aws for "vpc".
-func modulesNamed(name string, entries []pin.Entry) (sources []string) {
-	for _, e := range entries {
-		if e.Kind == pin.Module && fact.IsRegistryModule(e.Source) && path.Base(path.Dir(e.Source)) == name {
-			sources = append(sources, e.Source)
+func modulesNamed(name string, request *fact.Request) (sources []string) {
+	for _, m := range request.Modules {
+		if s, err := module.ParseSource(m.Source, request.Tool); err == nil && s.IsRegistry() && s.HasName(name) {
+			sources = append(sources, s.Package)
 		}
 	}
 	return distinct(sources)
