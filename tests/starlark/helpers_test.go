@@ -84,6 +84,7 @@ type evaluation struct {
 	facts   m                  // recorded ones
 	noFacts bool               // a Bazel without facts
 	host    fakebazel.Host     // default: linux
+	environ m                  // instead of the default variables
 	files   fakebazel.Files
 	labels  map[string]string
 	helper  func(request m) m                        // answers requests; nil: the helper must not be started
@@ -123,6 +124,9 @@ func (e *evaluation) try() error {
 	}
 	if e.noFacts {
 		delete(e.ctx.Members, "facts")
+	}
+	if e.environ != nil {
+		e.ctx.Members["os"] = fakebazel.ToStarlark(fakebazel.Struct{"name": e.host.Name, "arch": e.host.Arch, "environ": e.environ})
 	}
 	e.ctx.Files["/output_base/DO_NOT_BUILD_HERE"] = "/ws\n"
 	if e.facts != nil {
