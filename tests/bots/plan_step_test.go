@@ -51,16 +51,16 @@ type stepResult struct {
 	exit            int
 }
 
-// runPlanStep runs the page's step as GitHub does for "shell: bash", with a terraform that has the given result.
+// runPlanStep runs the manual's step as GitHub does for "shell: bash", with a terraform that has the given result.
 func runPlanStep(t *testing.T, stdout, stderr, code string) stepResult {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/integrations/github-actions.md")
+	page, err := os.ReadFile("../../docs/integrations/plan-outputs.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	step := regexp.MustCompile("(?s)- id: plan\n.*?run: \\|\n(.*?)```").FindSubmatch(page)
+	step := regexp.MustCompile("(?s)- id: plan\n.*?run: \\|\n(.*)").FindSubmatch(page)
 	if step == nil {
-		t.Fatal("the page has no step with the id plan")
+		t.Fatal("the file has no step with the id plan")
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{"out": stdout, "err": stderr} {

@@ -28,7 +28,7 @@ func asAtlantis(job *project, version, defaultVersion string) string {
 	terraform := filepath.Join(job.t.TempDir(), "terraform")
 	testtools.WriteScript(job.t, terraform, blockUnder(job.t, atlantisPage, "Prepare the server", "sh"))
 	command := snippets(job.t, blockUnder(job.t, atlantisPage, "Add the workflow", "yaml"), `(?s)command: \|\n(.*?) +- init`)[0]
-	return fmt.Sprintf(`terraform='%s'
+	return job.exportClient() + fmt.Sprintf(`terraform='%s'
 		export ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s
 		"$terraform" version >&2
 		if "$terraform" init; then exit 1; fi

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -36,24 +37,35 @@ func (p *project) serveBazelModules() *bazelregistry.Registry {
 	return modules
 }
 
-// workflowSteps returns the scripts of a GitHub workflow with one job, except those that configure the machine.
-func (p *project) workflowSteps(text string) (scripts []string) {
+// workflowSteps returns the scripts of a GitHub workflow with one job.
+func (p *project) workflowSteps(text string) []string {
+	return slices.Concat(slices.Collect(maps.Values(p.workflowJobs(text)))...)
+}
+
+// workflowJobs returns the scripts of each job, except those that configure the machine. A step's secrets have made-up values.
+func (p *project) workflowJobs(text string) map[string][]string {
 	var workflow struct {
 		Jobs map[string]struct {
 			Steps []struct {
 				Run, Uses string
-				With      map[string]string
+				With, Env map[string]string
 			}
 		}
 	}
 	p.must(yaml.Unmarshal([]byte(text), &workflow))
-	for _, job := range workflow.Jobs {
+	scripts := map[string][]string{}
+	for name, job := range workflow.Jobs {
 		for _, step := range job.Steps {
 			if step.Uses == forges.SetupAction {
-				scripts = append(scripts, setupSteps(step.With)...)
+				scripts[name] = append(scripts[name], setupSteps(step.With)...)
+			}
+			for variable, value := range step.Env {
+				if strings.HasPrefix(value, "${{ secrets.") {
+					scripts[name] = append(scripts[name], "export "+variable+"=made-up")
+				}
 			}
 			if step.Run != "" && !strings.HasPrefix(step.Run, "sudo ") && !strings.Contains(step.Run, "~/.bazelrc") {
-				scripts = append(scripts, step.Run)
+				scripts[name] = append(scripts[name], step.Run)
 			}
 		}
 	}
@@ -73,6 +85,7 @@ func setupSteps(inputs map[string]string) []string {
 const beforeSteps = `exec 2>&1
 export GITHUB_EVENT_NAME=%s RUNNER_TEMP='%s' INPUT_REPOSITORY_CACHE='%s' RUNNER_OS=Linux RUNNER_ARCH=X64 GITHUB_RUN_ATTEMPT=1
 export GITHUB_ENV=$RUNNER_TEMP/env GITHUB_PATH=$RUNNER_TEMP/path GITHUB_OUTPUT=$RUNNER_TEMP/outputs
+export GITHUB_BASE_REF=main
 export -f bazel client
 touch "$GITHUB_ENV" "$GITHUB_PATH"
 mkdir -p "$HOME"
@@ -121,6 +134,7 @@ func checkUpgradeJob(p *project, modules *bazelregistry.Registry, steps []string
 	old := checksum("1.1.0")
 	release := p.reg.Host(terraformHost).Provider("acme/demo").Version("1.2.0", defaultPlatforms).Protocols("6.0")
 	release.Zip(hostPlatform()).Files(registry.File{Name: release.ExecutableName(), Mode: 0o755, Path: testtools.Provider(p.t)})
+	p.must(p.ws.Commit(p.t.Context()))
 	p.lock(0, nil, "--upgrade=acme/demo")
 	p.lock(0, nil, "--prune") // the replaced version
 	p.must(p.ws.Commit(p.t.Context()))

@@ -10,15 +10,25 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// The manual's workflows run with act, which evaluates the actions' conditions, inputs and outputs. The cases share the forge's cache.
+// The manual's workflow and its predecessors run with act, which evaluates conditions, inputs and outputs. The cases share the forge's
+// cache.
 func TestWorkflowsWithAct(t *testing.T) {
 	act := testtools.Optional(t, "ACT")
 	testtools.WithoutNetwork(t, func(t *testing.T) {
 		f := newForge(t, nil)
-		page, err := os.ReadFile("../../docs/integrations/github-actions.md")
-		f.must(err)
-		blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-		single, matrix := blocks[0][1], blocks[1][1]
+		read := func(path string) string {
+			text, err := os.ReadFile(path)
+			f.must(err)
+			return string(text)
+		}
+		single, matrix := read("testdata/copied-validate.yaml"), read("testdata/copied-matrix.yaml")
+		pipeline := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read("../../docs/integrations/github-actions.md"))[1]
+		f.write(f.top+"/repository", files{
+			"ci/plan":                       "#!/bin/bash\necho plan $1 >>$FORGE/events\n[[ -z $PLAN_KEY ]] || echo $PLAN_KEY >plans.enc\n",
+			"ci/apply":                      "#!/bin/bash\necho apply $(<plans.enc) $PLAN_KEY >>$FORGE/events\n",
+			archiveDir + "/bin/with_mirror": "#!/bin/bash\nexec \"${@:2}\"\n",
+		})
+		f.sh("cd repository; chmod +x ci/* .rules_tf_mirror/bin/*; git add .; git commit -qm pipeline")
 		const (
 			withGo = "go 1.26.3"
 			check  = "bazel run --lockfile_mode=error" + checkEvent
@@ -33,13 +43,17 @@ func TestWorkflowsWithAct(t *testing.T) {
 		}
 		withoutCache := slices.Concat(export, []string{withGo}, fallback)
 		for _, c := range []struct {
-			name, workflow, variable string
-			fails, restoresNothing   bool
-			want                     []string
+			name, workflow, variable       string
+			isPush, fails, restoresNothing bool
+			want                           []string
 		}{
 			{name: "failed check", workflow: matrix, variable: "FAILING=--check", fails: true, want: []string{withGo, check}},
 			{name: "first job", workflow: single, want: slices.Concat([]string{withGo, check, fillEvent, "save"}, fromCache)},
-			{name: "second job", workflow: single, want: slices.Concat([]string{shortCheckEvent}, fromCache)},
+			{name: "pull request", workflow: pipeline, want: []string{shortCheckEvent, shortMirrorEvent, "plan main"}},
+			{
+				name: "merge", workflow: pipeline, isPush: true,
+				want: []string{shortCheckEvent, shortMirrorEvent, "go ", "plan applied", "go ", "apply key key"},
+			},
 			{
 				name: "own cache", restoresNothing: true,
 				workflow: strings.Replace(single, "/setup\n", "/setup\n        with: { repository-cache: ~/own }\n", 1),
@@ -65,7 +79,11 @@ func TestWorkflowsWithAct(t *testing.T) {
 				workflow: strings.Replace(matrix, "@v7\n      - uses:", "@v7\n      - run: echo >>infra/MODULE.bazel\n      - uses:", 1),
 			},
 		} {
-			log, err := f.act(act, c.workflow, c.variable)
+			event := "pull_request"
+			if c.isPush {
+				event = "push"
+			}
+			log, err := f.act(act, event, c.workflow, c.variable)
 			f.equal(c.name+" fails", c.fails, err != nil)
 			f.sh("touch events; sed -i 's| /.*/bundle$||' events")
 			f.equal(c.name+" restores nothing", c.restoresNothing, len(f.take("restores")) == 0)
@@ -77,15 +95,16 @@ func TestWorkflowsWithAct(t *testing.T) {
 	})
 }
 
-// act runs a workflow for a pull request on this host, with one job of its matrix. It uses neither Docker nor a server.
-func (f forge) act(program, workflow, variable string) ([]byte, error) {
+// act runs a workflow for an event on this host, with one job of its matrix. It uses neither Docker nor a server.
+func (f forge) act(program, event, workflow, variable string) ([]byte, error) {
 	f.write(f.top, files{
 		"workflow.yaml": strings.ReplaceAll(workflow, "./"+archiveDir, "./infra/"+archiveDir),
-		"event.json":    `{"repository": {"default_branch": "main"}}`,
+		"event.json": `{"repository": {"default_branch": "main"}, "` + event + `":
+			{"base": {"ref": "main"}, "head": {"repo": {"full_name": "acme/infra"}}}}`,
 	})
-	cmd := f.command(program, "pull_request", "--workflows=workflow.yaml", "--eventpath=event.json", "--matrix=dir:live/dev",
+	cmd := f.command(program, event, "--workflows=workflow.yaml", "--eventpath=event.json", "--matrix=dir:live/dev",
 		"--platform=ubuntu-latest=-self-hosted", "--no-skip-checkout", "--no-cache-server", "--container-daemon-socket=-",
-		"--secret=GITHUB_TOKEN=made-up")
+		"--secret=GITHUB_TOKEN=made-up", "--secret=PLAN_KEY=key", "--env=GITHUB_REPOSITORY=acme/infra")
 	text := workflow + f.sh("cat repository/infra/.rules_tf_mirror/actions/*/action.yml")
 	for _, use := range regexp.MustCompile(`uses: (actions/[\w-]+)\S*(@\w+)`).FindAllStringSubmatch(text, -1) {
 		cmd.Args = append(cmd.Args, "--local-repository="+use[1]+use[2]+"="+f.top+"/"+use[1])
