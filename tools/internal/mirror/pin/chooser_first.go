@@ -131,6 +131,8 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 	same, had := cmp.Or(c.inUse.oldestFor(use.Requirement), byHand), highest(s.pinned)
 	isNewer := func(version string) bool { return compareVersions(version, had) > 0 }
 	isLockedConstraint := slices.ContainsFunc(c.inUse[use.Source], func(e Entry) bool { return e.Requirement == use.Requirement })
+	// A version that the mirror lacks was typed into the record. It asks for an upgrade, even if the constraint excludes it.
+	isTyped := !slices.Contains(versionsOf(entriesFor(use.Source, c.entries))[use.Source], had)
 	switch {
 	case same != "" && had == "":
 		s.workspace = only(same)
@@ -140,7 +142,7 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 		}
 	case same != "" && isNewer(same) && isLockedConstraint:
 		s.workspace = only(same)
-	case had != "" && !isLockedConstraint && !provider.HasExactTerm(use.Constraint):
+	case had != "" && (isTyped || !isLockedConstraint) && !provider.HasExactTerm(use.Constraint):
 		s.workspace = filter(s.workspace, isNewer) // after "!= 2.6.0", an older version may be that of a forgotten directory
 	}
 	return s
