@@ -19,7 +19,7 @@ def tf_providers_lock(
     """Declares the target that [locks and verifies](commands.md#tfmirror-lock) your providers, remote modules and tools.
 
     In the top-level package, it usually needs only a name. It then reads all directories (`...`), and writes `providers.json`, or the
-    `mirror_json` that `tf.download` names. To read fewer directories, set `requirements`.
+    `mirror_json` that `tf.download` names.
 
     You have to set both `mirror_json` and `requirements` in any other package, if you combine `requirements` with `lock_files`, or if
     `tf.download` names several files. The target fails if `tf.download` does not read its `mirror_json`.
