@@ -173,73 +173,26 @@ func TestRenameAfterAnUncommittedUpgrade(t *testing.T) {
 	w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
 	w.deleteRoot("stacks/app", "prod")
 	w.publish("widget", "1.2.0")
-	r := w.syncReport(0, "--moved=//stacks/app:prod=//stacks/app:live")
-	if !strings.Contains(strings.Join(r.Warnings, "\n"), "widget:1.1.0") {
-		t.Errorf("want the pins in a warning, got %q", r.Warnings)
-	}
+	w.sync(0, "--moved=//stacks/app:prod=//stacks/app:live")
 	w.expect("stacks/app:live", "widget:1.1.0")
 	w.expect("stacks/app:dev", "widget:1.0.0")
 }
 
-// A bot has upgraded prod, and has not committed the inventory.
-func TestPinsOfAnInventoryThatIsBehind(t *testing.T) {
-	t.Parallel()
-	rename := func(w *team) {
-		w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
-		w.deleteRoot("stacks/app", "prod")
-	}
-	printsPins := func(r locktarget.Report) bool {
-		return strings.Contains(strings.Join(r.Warnings, "\n"), "widget:1.0.0")
-	}
-	const moved = "--moved=//stacks/app:prod=//stacks/app:live"
-	for name, story := range map[string]func(*team){
-		"the rule wins": func(w *team) {
-			w.settled()
-			w.expectChanges(w.sync(0, "--json"))
-			w.expect("stacks/app:prod", "widget:1.1.0")
-		},
-		"the rule is deleted": func(w *team) {
-			w.remove(appBuildFile)
-			if r := w.syncReport(0); printsPins(r) || len(r.Changes) > 0 {
-				w.Errorf("warnings %q, changes %v", r.Warnings, r.Changes)
-			}
-			w.expect("stacks/app:prod", "widget:1.1.0")
-			w.expect("stacks/app:dev", "widget:1.0.0")
-		},
-		"the root is renamed": func(w *team) {
-			rename(w)
-			w.sync(0, moved)
-			w.expect("stacks/app:live", "widget:1.1.0")
-		},
-		"the rename is named a commit later": func(w *team) {
-			rename(w)
-			w.sync(0)
-			w.commit()
-			w.sync(0, moved)
-			w.expect("stacks/app:live", "widget:1.1.0")
-		},
-		"the last commit has no rule either": func(w *team) {
-			w.deleteRoot("stacks/app", "prod")
-			w.commit()
-			if r := w.syncReport(0); !printsPins(r) {
-				w.Errorf("want the pins in a warning, got %q", r.Warnings)
-			}
-			w.expect("stacks/app:prod", "widget:1.0.0")
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newStack(t, "prod")
-			w.git("checkout", inventory.FileName)
-			w.commit()
-			story(w)
-		})
-	}
+func TestRenameIsNamedACommitLater(t *testing.T) {
+	w := newStack(t, "prod")
+	w.commit()
+	w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
+	w.deleteRoot("stacks/app", "prod")
+	w.sync(0)
+	w.commit()
+	w.sync(0, "--moved=//stacks/app:prod=//stacks/app:live")
+	w.expect("stacks/app:live", "widget:1.1.0")
 }
 
 func TestCheckOfTheInventory(t *testing.T) {
 	w := newStack(t, "dev")
 	w.commit()
-	w.settled() // the upgrade has changed the entry too
+	w.settled()
 	w.replace(inventory.FileName, `"module":"stacks/app"`, `"module":"stacks/other"`)
 	if changed := w.syncReport(codeDifference, "--check").Changed; !slices.Contains(changed, inventory.FileName) {
 		t.Errorf("changed: %q", changed)

@@ -2,12 +2,16 @@ package tfversions
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // Place says where the record of a directory is, or would be.
@@ -47,4 +51,17 @@ func (p Place) HowToKeep(providers Blocks, tool provider.Tool) string {
 func HowToSurviveGenerator(dir, top string) string {
 	return fmt.Sprintf("If a generator recreates the directory, restore the file once, and move its content into this section of %s:\n"+
 		"    %s {\n    }", path.Join(top, FileName), sectionHeading(Directory, fsutil.Relative(top, dir)))
+}
+
+// ErrListDiffers says that the rule of an optional target does not repeat the version of its record.
+var ErrListDiffers = errors.New("a BUILD file differs from " + FileName)
+
+// ListDiffers returns the error for rules that list another version of a source. A restored record and an edited list look alike, so it
+// offers a command for each.
+func ListDiffers(labels []string, source, listed, recorded string) error {
+	flags := strings.Fields("--upgrade=" + source + ":" + listed + " --root=" + strings.Join(labels, " --root="))
+	return fmt.Errorf("%w: %s is locked at %s, but listed as %s in %s.\n"+
+		"`%s` keeps %s, and resets the list, unless that has `# keep`. To use %s instead, run:\n    %s",
+		ErrListDiffers, source, recorded, listed, printable.Few(labels), hub.LockCommand(), recorded, listed,
+		hub.LockCommand(shell.Words(flags...)))
 }

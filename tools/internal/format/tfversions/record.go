@@ -100,12 +100,13 @@ func (r *Record) OfUnit(source string, allows func(version string) bool) Blocks 
 	return r.All().Of(source)
 }
 
-// OfTarget returns the blocks that count for a source in a root target.
+// OfTarget returns the blocks that count for a source in a root target. The removed section of a former root hides no current block.
 func (r *Record) OfTarget(name, source string) Blocks {
-	if own := r.OfOwnTarget(name, source); len(own) > 0 {
-		return own
+	own, ofDirectory := r.OfOwnTarget(name, source), r.All().Of(source)
+	if len(own) == 0 || !slices.ContainsFunc(own, Block.IsCurrent) && slices.ContainsFunc(ofDirectory, Block.IsCurrent) {
+		return ofDirectory
 	}
-	return r.All().Of(source)
+	return own
 }
 
 // OfOwnTarget is OfTarget without the blocks of the directory.

@@ -16,8 +16,6 @@ type Targets interface {
 	Open(ctx context.Context, w *Workspace) (Rules, error)
 	// ParseLists returns what the rules list in the text of a BUILD file, by label. An invalid file lists nothing.
 	ParseLists(dir string, text []byte) map[string]pin.Lists
-	// AddRecorded completes the lists of another commit from the text of its inventory, for the roots that are gone or renamed now.
-	AddRecorded(lists map[string]pin.Lists, inventory []byte, moves pin.Moves)
 }
 
 // Rules reads and rewrites the versions that the rules of one workspace list. A run calls the methods in this order.
@@ -49,7 +47,7 @@ type Generator interface {
 	// Generate returns the edits of all generated files, in place of Repin. Call it once.
 	Generate() []buildtree.Change
 	// Summarize tells what Generate has done. Call it after any Write.
-	Summarize(ctx context.Context, newRoots []*pin.Consumer) Summary
+	Summarize(ctx context.Context) Summary
 }
 
 // Written is what the existing rules say.
@@ -62,8 +60,7 @@ type Written struct {
 type Summary struct {
 	Modules, Roots int
 
-	Continued      map[string]string    // the present label of each root that had another
-	CommittedLists map[string]pin.Lists // of the new roots, in the last commit
+	Continued map[string]string // the present label of each root that had another
 
 	Restored []string // labels of roots whose rule was gone, and which get their versions back
 	Broken   []string // labels of roots that refer to what an environment has left behind

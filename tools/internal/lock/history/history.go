@@ -250,7 +250,6 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 		}
 		addLock(dir, lockOf(old))
 	}
-	w.optional.AddRecorded(f.Lists, earlier, moves)
 	w.convert(&f)
 	return pin.NewState(f, nil), nil
 }

@@ -147,7 +147,8 @@ func (o LockOptions) newLockReport(
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(ctx, g), ofToolChoices,
 		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.StillWithdrawn(), c.plan.NotRecalled(),
 		unwrittenMirror(ctx, g), onlyH1Warnings(g.checkout, c.plan, r.OnlyH1, r.Pending), r.Warnings,
-		deletionWarnings(ctx, g, r.Deleted), overruledWarnings(ctx, g, c, r.Facts), lostUpgradeWarnings(g, c), conflictWarnings(g, c))
+		deletionWarnings(ctx, g, r.Deleted), overruledWarnings(ctx, g, c, r.Facts), lostUpgradeWarnings(g, c), conflictWarnings(g, c),
+		c.plan.Report.ResetLists())
 	return r, nil
 }
 

@@ -105,7 +105,6 @@ func (r *Report) complete(plan *pin.Plan, w *buildfiles.Workspace, generated bui
 			r.Errors = append(r.Errors, c.Config.Errors...)
 		}
 	}
-	r.FirstPins = plan.Report.FirstPins(generated.CommittedLists)
 	r.Modules, r.Roots = generated.Modules, generated.Roots
 	r.HasProblems = len(w.Problems) > 0 && !w.Tree.HasOnlyConflicts()
 	if len(w.Problems) > 0 && !r.HasProblems {
@@ -124,7 +123,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildfiles.Workspace, generated bui
 	r.Removed = distinct(generated.Removed)
 	r.Orphaned = append([]fmt.Stringer{}, generated.Orphans...)
 	r.Warnings = distinct(r.Warnings, w.Warnings, generated.Warnings, overruledLocks(plan), unknownVersions(plan),
-		plan.Checks.FirstUnitVersions())
+		plan.Checks.FirstUnitVersions(), plan.Report.ResetLists())
 	r.Formats = w.Formats
 }
 

@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
@@ -96,7 +97,8 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 		}
 		report.Warnings = append(report.Warnings, warnings...)
 	}
-	report.complete(c.plan, g.rules.workspace.Workspace, g.rules.workspace.Summarize(ctx, c.plan.Report.NewRoots()))
+	report.FirstPins = c.plan.Report.FirstPins(sync.OnceValue(func() *pin.State { return lockInHead(ctx, g) }))
+	report.complete(c.plan, g.rules.workspace.Workspace, g.rules.workspace.Summarize(ctx))
 	if report.HasProblems && len(report.Exclusions) == 0 && lockInHead(ctx, g) == nil { // as for test data with an invalid BUILD file
 		report.Exclusions = []string{"# " + buildtree.Spell(buildtree.Fixture) + " DIRECTORY"}
 	}

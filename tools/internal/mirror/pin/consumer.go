@@ -50,6 +50,8 @@ type Rule struct {
 	WithKeepComment Lists  // the single elements that have a `# keep` comment
 	HasHiddenRoots  bool   // a directory has roots in a macro or a comprehension
 	HasUnseenRoots  bool   // some of those are not among Roots either, which has the rules that sync can read but not edit
+
+	GoneRoots []string // of a directory: the roots without a rule that the inventory remembers, by the names of their sections
 }
 
 // HasRule reports whether a BUILD file has a rule for the consumer, or sync is going to write one. Without a rule, only its record and a

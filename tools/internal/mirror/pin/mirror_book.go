@@ -161,11 +161,16 @@ func addProvider(r *tfversions.Record, b tfversions.Block) {
 // completeConsumers leaves each root only the sources in which it differs from its directory.
 func (w *recordWriter) completeConsumers(r *tfversions.Record) {
 	for name, old := range w.old.Targets {
-		isPresent := slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.section() == name })
-		if isPresent || w.isIncomplete() {
+		switch isPresent := slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.section() == name && !c.follows() }); {
+		case isPresent, w.isIncomplete():
 			r.Targets[name] = w.withLeftovers(r.Targets[name], old)
-		} else if w.mayRegainRules() {
+		case w.HasUnread, len(w.Absent) > 0: // its rule may only be out of sight
 			r.Targets[name] = old
+		}
+	}
+	for _, name := range w.goneRoots() {
+		if r.Targets[name] == nil {
+			r.Targets[name] = w.ofGoneRoot(name, r.Blocks)
 		}
 	}
 	for name, blocks := range r.Targets {
@@ -177,11 +182,31 @@ func (w *recordWriter) completeConsumers(r *tfversions.Record) {
 	}
 }
 
-// mayRegainRules reports whether sync may generate a missing rule of the directory again. Otherwise a root that is no consumer is in a
-// macro or outside sync, and has the versions of its directory.
-func (w *recordWriter) mayRegainRules() bool {
-	return w.options.KeepListed &&
-		slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return !c.IsRoot && c.Listed && !c.HasHiddenRoots })
+// goneRoots returns the sections of the roots that sync may generate again, or that --moved may name. Without any rule in the directory,
+// that may be each of the stored ones.
+func (w *recordWriter) goneRoots() (names []string) {
+	if len(w.consumers) == 0 {
+		return nil
+	}
+	if names = w.consumers[0].GoneRoots; !w.consumers[0].HasRule() && !w.options.Pruned[w.dir] {
+		names = slices.Collect(maps.Keys(w.old.Targets))
+	}
+	return except(names, func(name string) bool {
+		return slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.Listed && w.Now.continuedBy(c).section() == name })
+	})
+}
+
+// ofGoneRoot returns the versions that a root has had, marked as removed, unless the next blocks of its directory have them.
+func (w *recordWriter) ofGoneRoot(name string, next tfversions.Blocks) tfversions.Blocks {
+	own := w.old.Targets[name]
+	blocks := slices.Concat(own, w.old.Blocks.Where(func(b tfversions.Block) bool {
+		now := next.Of(b.Source).Versions()
+		return b.IsCurrent() && hasVersions(b.Source) && len(own.Of(b.Source)) == 0 && len(now) > 0 && !slices.Contains(now, b.Version)
+	}))
+	for i := range blocks {
+		blocks[i].State, blocks[i].Rival = tfversions.Removed, ""
+	}
+	return blocks
 }
 
 func (w *recordWriter) isIncomplete() bool {
@@ -273,7 +298,7 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 	for dir, r := range next {
 		old := cmp.Or(p.Now.Book[dir], &tfversions.Record{})
 		isOutdated := r.IsUnlocked && !old.IsUnlocked || differ(old.Blocks, r.Blocks) || differ(old.Unit, r.Unit)
-		for name := range old.Targets { // a run would obey one that no list of a root explains
+		for name := range old.Targets { // a run would obey one that no root explains
 			isOutdated = isOutdated || differ(old.Targets[name], r.Targets[name])
 		}
 		for name := range r.Targets {

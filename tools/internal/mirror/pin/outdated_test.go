@@ -74,7 +74,12 @@ func TestOutdatedRecords(t *testing.T) {
 			r.lock("")
 			r.lock("--upgrade --root=//dev:a")
 			r.editRecord("dev", func(record *tfversions.Record) { record.Targets = nil })
-			r.failsCheck("dev")
+			r.failsCheck() // the record decides, so it is the target's list that is out of date
+			res, err := r.run(options{})
+			r.must(err)
+			if !res.plan.Report.HasStaleLists() || len(res.plan.Report.ResetLists()) != 1 {
+				r.Errorf("reset lists: %q", res.plan.Report.ResetLists())
+			}
 		},
 		"a new call has two versions to choose from": func(r *repository) {
 			r.root("calls", "old=acme/net/aws 1.0.0; new=acme/net/aws 1.1.0")

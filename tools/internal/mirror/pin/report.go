@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -32,6 +33,31 @@ func (rp Report) HasStaleLists() bool {
 			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
 		})
 	})
+}
+
+// ResetLists returns a warning for each version that lists have against their records, and lose. Someone has edited the list, or has
+// restored the record, and the two look alike.
+func (rp Report) ResetLists() (warnings []string) {
+	type reset struct{ source, listed, recorded string }
+	holders := map[reset][]*Consumer{}
+	for _, c := range filter(rp.Consumers, func(c *Consumer) bool { return c.Listed && !rp.Now.Lists[c.Label].IsRestored }) {
+		for _, use := range rp.Versions[c] {
+			listed, had := rp.Now.listed(c, use), use.Newest(rp.Now.pinned(c, use))
+			if use.Newest(listed) != "" && had != "" && !slices.Contains(listed, had) && !slices.Contains(listed, use.Version) {
+				r := reset{Short(use.Source, rp.Now.Tool), use.Newest(listed), had}
+				holders[r] = slices.Compact(append(holders[r], c))
+			}
+		}
+	}
+	for r, all := range holders {
+		var labels []string
+		for _, c := range all {
+			labels = append(labels, c.Label)
+		}
+		warnings = append(warnings, tfversions.ListDiffers(labels, r.source, r.listed, r.recorded).Error())
+	}
+	slices.Sort(warnings)
+	return warnings
 }
 
 // Missing returns the provider entries that the consumers need and the mirror lacks.
@@ -115,24 +141,20 @@ func (f FirstPin) Line(tool provider.Tool) string {
 		f.Root, Short(f.Source, tool), f.Version, cmp.Or(origins[f.origin], "the repository"), strings.Join(notes, "; ")))
 }
 
-// NewRoots returns the roots that have no rule, and continue none.
-func (rp Report) NewRoots() []*Consumer {
-	return filter(rp.Consumers, func(c *Consumer) bool { return c.IsRoot && !rp.Now.knowsRule(c) })
-}
-
 // FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
-// differ from what a new root had in the last commit. committed has those lists, by label.
-func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
+// differ from what a new root had in the last commit. head returns that commit, or nil.
+func (rp Report) FirstPins(head func() *State) []FirstPin {
 	all := []FirstPin{}
 	for _, c := range filter(rp.Consumers, (*Consumer).hasState) {
-		var former Lists
-		if !rp.Now.knowsRule(c) {
-			former = committed[c.Label]
-		}
-		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
-			return use.isFirst() || use.IsRecalled || former.HasVersions() && use.Old == use.Version
-		}
-		for _, use := range filter(rp.Versions[c], isUnannounced) {
+		for _, use := range rp.Versions[c] {
+			var former []string
+			if c.IsRoot && !rp.Now.knowsRule(c) && head() != nil && head().knowsRule(c) {
+				former = head().pinned(c, use)
+			}
+			// A lock file gives a root that returns an old version that it never had.
+			if !use.isFirst() && !use.IsRecalled && (len(former) == 0 || use.Old != use.Version) {
+				continue
+			}
 			if first := rp.firstPin(c, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {
 				all = append(all, first)
 			}
@@ -143,7 +165,7 @@ func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 }
 
 // firstPin describes a use that had no version.
-func (rp Report) firstPin(c *Consumer, use Use, former Lists) FirstPin {
+func (rp Report) firstPin(c *Consumer, use Use, former []string) FirstPin {
 	first := FirstPin{
 		Root: c.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
 		isRecalled: use.IsRecalled,
@@ -152,8 +174,8 @@ func (rp Report) firstPin(c *Consumer, use Use, former Lists) FirstPin {
 		first.Others = append(first.Others, without(filter(rp.locked[use.Source], use.Allows), only(use.Version))...)
 		slices.SortFunc(first.Others, compareVersions)
 	}
-	if versions, _ := former.Versions(use.Requirement, rp.Now.Tool); !slices.Contains(versions, use.Version) {
-		first.Former = highest(versions)
+	if !slices.Contains(former, use.Version) {
+		first.Former = highest(former)
 	}
 	return first
 }

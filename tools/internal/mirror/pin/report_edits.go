@@ -43,9 +43,8 @@ func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
 	if use.Kind != Module || !h.mayHideEdit(use.Call) { // searching the uses for each use would make every lock quadratic
 		return nil
 	}
-	listed := h.from.listed(h.consumer, use) // a consumer's list takes precedence over its blocks
 	for _, other := range filter(uses.of(use.Source), func(other Use) bool { return siteOf(other.Call) == siteOf(use.Call) }) {
-		if b, ok := h.leftBlock(other.Call); ok && (len(listed) == 0 || slices.Contains(listed, b.Version)) {
+		if b, ok := h.leftBlock(other.Call); ok {
 			versions = append(versions, b.Version)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 //
 // The working tree and a commit have the same form, so State reads both.
 //
-// For example, suppose that the rules //app:dev and //app:prod have these lists:
+// A list repeats the record, so it says what a rule has had only where the record cannot: with a hand-written mirror, in the former
+// format, or if the lock target may not edit the list. For example, suppose that //app:dev and //app:prod have these lists:
 //
 //	providers = ["acme/widget"]          dev has no version of widget, and gets every version in the mirror
 //	providers = ["acme/widget:1.0.0"]    prod has widget 1.0.0, and gets no other provider
@@ -59,7 +60,8 @@ type Lists struct {
 	IsRoot             bool     // the rule is that of a root module
 	Present            bool     // the providers attribute is a literal list
 	Providers, Modules []string // the elements, such as acme/widget:1.0.0 and acme/net/aws/1.0.0
-	IsRestored         bool     // the rule is gone, and the lists come from its entry in the inventory
+	IsRestored         bool     // the root continues one whose rule is gone. The lists are that rule's, if the last commit has it
+	IsUnrecorded       bool     // the rule is new or renamed since the last sync, so the directory's record cannot know it
 }
 
 // HasVersions reports whether the lists pin anything: a remote module, or a provider with its version.

@@ -47,12 +47,14 @@ type Inventory struct {
 
 // Entry remembers the rule of a root. It holds no credential.
 type Entry struct {
-	Label     string             `json:"label"`
-	Module    string             `json:"module,omitempty"` // its directory
-	State     stateaddr.Address  `json:"state,omitzero"`   // as far as the code gives it
-	Values    environment.Values `json:"values,omitzero"`
-	Providers []string           `json:"providers,omitempty"`
-	Modules   []string           `json:"remote_modules,omitempty"`
+	Label  string             `json:"label"`
+	Module string             `json:"module,omitempty"` // its directory
+	State  stateaddr.Address  `json:"state,omitzero"`   // as far as the code gives it
+	Values environment.Values `json:"values,omitzero"`
+
+	// Providers and Modules are the lists of the rule. Sync stores none, but did up to generation 20.
+	Providers []string `json:"providers,omitempty"`
+	Modules   []string `json:"remote_modules,omitempty"`
 
 	// CopyOf is the root from whose rule this one was copied. If that is deleted later, the copy was the first half of a move.
 	CopyOf string `json:"copy_of,omitempty"`
@@ -69,32 +71,21 @@ type Left struct {
 
 // EntryOf returns the entry of a root in a checkout.
 func EntryOf(root *deployment.Evaluated) Entry {
-	e := Entry{Label: root.Label, Module: root.Module, State: addressOf(root), Values: withoutCredentials(root.Generated)}
-	return e.WithPins(root.Providers, root.RemoteModules)
+	return Entry{Label: root.Label, Module: root.Module, State: addressOf(root), Values: withoutCredentials(root.Generated)}
 }
 
-// Of returns the inventory of some roots that have no past.
+// Of returns the inventory of some roots that have no past, with their lists.
 func Of(roots []*deployment.Evaluated) (v Inventory) {
 	for _, root := range roots {
-		v.Roots = append(v.Roots, EntryOf(root))
+		e := EntryOf(root)
+		e.Providers, e.Modules = root.Providers, root.RemoteModules
+		v.Roots = append(v.Roots, e)
 	}
 	return v.sorted()
 }
 
-// WithPins returns the entry with the lists of a rule.
-func (e Entry) WithPins(providers, modules []string) Entry {
-	e.Providers = slices.Sorted(slices.Values(providers))
-	e.Modules = slices.Sorted(slices.Values(modules))
-	return e
-}
-
 // HasPins reports whether the entry lists a provider or a remote module.
 func (e Entry) HasPins() bool { return len(e.Providers)+len(e.Modules) > 0 }
-
-// HasPinsOf reports whether two entries have the same lists.
-func (e Entry) HasPinsOf(other Entry) bool {
-	return slices.Equal(e.Providers, other.Providers) && slices.Equal(e.Modules, other.Modules)
-}
 
 // addressOf returns an address that is the same on every machine. A relative path stays relative, also outside the checkout.
 func addressOf(root *deployment.Evaluated) stateaddr.Address {
@@ -167,13 +158,11 @@ func (v Inventory) Find(label string) *Entry {
 	return nil
 }
 
-// Present returns what the inventory says about the rules as they are, without left states and the origins of copies. Nor does it have
-// the pins, which are only a copy of the rule's: a bot may commit the rule without this file.
+// Present returns what the inventory says about the rules as they are, without left states, pins and the origins of copies.
 func (v Inventory) Present() Inventory {
 	roots := slices.Clone(v.Roots)
 	for i := range roots {
-		roots[i] = roots[i].WithPins(nil, nil)
-		roots[i].CopyOf = ""
+		roots[i].Providers, roots[i].Modules, roots[i].CopyOf = nil, nil, ""
 	}
 	return Inventory{Roots: roots}
 }
@@ -196,6 +185,12 @@ func (v Inventory) all() []Entry {
 		entries = append(entries, l.Entry)
 	}
 	return entries
+}
+
+// Continuable returns the entries, and the left states that no root has continued yet. Only an earlier left state has its versions itself.
+func (v Inventory) Continuable() []Entry {
+	v.Left = slices.DeleteFunc(slices.Clone(v.Left), func(l Left) bool { return l.IsOwn || l.HasPins() })
+	return v.all()
 }
 
 // Contests returns the entries and left states that several roots fit.

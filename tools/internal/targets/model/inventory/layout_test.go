@@ -17,7 +17,9 @@ import (
 type edit func(*Inventory)
 
 func pinned(label, key string) Entry {
-	return at(label, key).WithPins([]string{"hashicorp/aws:6.0.0"}, nil)
+	e := at(label, key)
+	e.Providers = []string{"hashicorp/aws:6.0.0"}
+	return e
 }
 
 func stacks() (v Inventory) {

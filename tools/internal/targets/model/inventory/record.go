@@ -89,7 +89,8 @@ func (c *Comparison) Record(o Outcome) Result {
 			result.Left = append(result.Left, l)
 		case !r.isLeft:
 			gone, rule := Left{Entry: l.Entry, ContinuedBy: c.candidates(r)}, o.leftOverRule(r.Entry)
-			if rule != nil { // it may have moved
+			gone.Providers, gone.Modules = nil, nil // the record may have newer ones
+			if rule != nil {                        // it may have moved
 				gone.Module = cmp.Or(rule.Module, gone.Module)
 			}
 			gone = k.complete(gone)
@@ -269,7 +270,7 @@ func (k keeper) isOpen(l Left, roots []string) bool {
 		return false
 	}
 	if !l.State.IsKnown() {
-		return !l.IsOwn && (len(l.Providers)+len(l.Modules) > 0 || !l.Values.IsZero())
+		return !l.IsOwn && (l.HasPins() || !l.Values.IsZero())
 	}
 	// Where the shell completes the address, a root with other variables may have another state.
 	return !slices.ContainsFunc(k.holders[placeOf(l.State)], func(e Entry) bool {

@@ -24,7 +24,7 @@ func Unpack(_ config.Record, pkg *stage.RemoteModule, dir string) error {
 
 // Locked returns the target's modules for a working directory.
 func (m *Module) Locked(dir string) *served.Locked {
-	locked := served.ForTarget(locate.Place{Dir: dir, Name: m.name()}, m.Root, m.Mirror, m.Tool)
+	locked := served.ForTarget(locate.Place{Dir: dir, Name: m.name()}, m.Label, m.Root, m.Mirror, m.Tool)
 	locked.Records = m.records()
 	return locked
 }

@@ -1,6 +1,7 @@
 package staging
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -14,13 +15,22 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/former"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// mirrored returns the versions of a provider that the mirror has.
+func (m *Module) mirrored(a provider.Address) (versions []string) {
+	for _, v := range m.Mirror.Versions(a) {
+		versions = append(versions, v.String())
+	}
+	return versions
+}
+
 // listed returns the versions of a provider in the target's providers. Needs has them in lower case.
-func (m *Module) listed(r pin.Requirement, available []string) []string {
-	versions := m.Mirror.Needed(r, m.Tool)
+func (m *Module) listed(a provider.Address) []string {
+	versions, available := m.Mirror.Needed(pin.OfProvider(a, provider.Any), m.Tool), m.mirrored(a)
 	for i, version := range versions {
 		if j := slices.IndexFunc(available, func(v string) bool { return strings.EqualFold(v, version) }); j >= 0 {
 			versions[i] = available[j]
@@ -72,18 +82,24 @@ func (m *Module) linkVersions() error {
 	return nil
 }
 
-// providerCandidates returns the versions that the target could use, apart from its lock file.
-func (m *Module) providerCandidates(r pin.Requirement, available []provider.Version) (c pin.Candidates) {
-	for _, v := range available {
-		c.Workspace = append(c.Workspace, v.String())
+// factors returns what is known about a provider of the target, apart from its lock file. Locked has the allowed version of the record.
+// Without one, and in the former format, it has that of the target's list.
+func (m *Module) factors(a provider.Address, c provider.Constraint) selection.Factors {
+	r := pin.OfProvider(a, c)
+	f := selection.Factors{Required: r, Mirrored: m.mirrored(a), Owner: selection.User}
+	locked, listed := r.Newest(m.recorded(r)), r.Newest(m.listed(a))
+	if m.records().IsFormer() {
+		locked = cmp.Or(listed, locked)
 	}
-	c.Pinned, c.Inherited = m.listed(r, c.Workspace), m.recorded(r)
+	f.Locked = strings.Fields(cmp.Or(locked, listed))
+	var entries []pin.Entry
 	for _, e := range m.Mirror.Selected {
 		if !m.isGeneratedLine(e) { // a line says nothing about who uses it
-			c.Entries = append(c.Entries, e.Entry())
+			entries = append(entries, e.Entry())
 		}
 	}
-	return c
+	f.Matching, _ = pin.Choose(r, pin.Candidates{Entries: entries})
+	return f
 }
 
 func (m *Module) isGeneratedLine(e stage.Selection) bool {
@@ -91,8 +107,8 @@ func (m *Module) isGeneratedLine(e stage.Selection) bool {
 }
 
 // checkSettled refuses to guess for a root without a version. Only dev may have tried the newest line, or it may have been rolled back.
-func (m *Module) checkSettled(r pin.Requirement, available []string) error {
-	fitting := slices.DeleteFunc(slices.Clone(available), func(version string) bool { return !r.Allows(version) })
+func (m *Module) checkSettled(f selection.Factors) error {
+	r, fitting := f.Required, f.Allowed()
 	isLine := func(e stage.Selection) bool { return e.Source == r.Source && m.isGeneratedLine(e) }
 	if m.Root == "" || len(fitting) < 2 || !slices.ContainsFunc(m.Mirror.Selected, isLine) {
 		return nil
@@ -125,12 +141,11 @@ func (m *Module) hasPins() bool {
 // accepts reports whether a version is among the target's pins of a provider, or else its module's, or else is in the mirror.
 func (m *Module) accepts(a provider.Address, version provider.Version) bool {
 	r := pin.OfProvider(a, provider.Any)
-	c := m.providerCandidates(r, m.Mirror.Versions(a))
 	ofModule, _ := pin.Lists{Providers: m.Listed}.Versions(r, m.Tool)
-	for _, pins := range [][]string{c.Pinned, c.Inherited, ofModule} {
+	for _, pins := range [][]string{m.listed(a), m.recorded(r), ofModule} {
 		if len(pins) > 0 {
 			return slices.Contains(pins, version.String())
 		}
 	}
-	return slices.Contains(c.Workspace, version.String())
+	return slices.Contains(m.mirrored(a), version.String())
 }

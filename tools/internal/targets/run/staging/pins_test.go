@@ -46,7 +46,9 @@ func TestTestsGetTheRecordedVersion(t *testing.T) {
 	for name, c := range map[string]struct{ own, top, former, listed, want string }{
 		"own file":        {own: demoRecord("1.4.0"), want: "1.4.0"},
 		"section":         {top: section("live", "1.10.0") + strings.Replace(section("other", "1.4.0"), "3fa", "4fa", 1), want: "1.10.0"},
-		"list":            {own: demoRecord("1.4.0"), listed: "acme/demo:1.10.0", want: "1.10.0"},
+		"list":            {listed: "acme/demo:1.10.0", want: "1.10.0"},
+		"equal list":      {own: demoRecord("1.4.0"), listed: "acme/demo:1.4.0", want: "1.4.0"},
+		"another list":    {own: demoRecord("1.4.0"), listed: "acme/demo:1.10.0"},
 		"former lock":     {former: `[{"entry": "acme/demo:1.4.0", "wanted_by": ["pin of live"]}]`, want: "1.4.0"},
 		"missing package": {own: demoRecord("1.5.0")},
 		"invalid file":    {own: "<<<"},

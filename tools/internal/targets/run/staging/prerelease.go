@@ -22,11 +22,9 @@ const prereleasesModule = filekind.GeneratedPrefix + "prereleases"
 func (m *Module) withPinnedPrereleases(own map[provider.Address]provider.Constraint) map[provider.Address]provider.Constraint {
 	constraints := maps.Clone(own)
 	for a, constraint := range own {
-		required := pin.OfProvider(a, constraint)
-		candidates := m.providerCandidates(required, m.Mirror.Versions(a))
-		pins := candidates.Pinned
+		pins := m.listed(a)
 		if len(pins) == 0 {
-			pins = candidates.Inherited
+			pins = m.recorded(pin.OfProvider(a, constraint))
 		}
 		if len(pins) == 1 {
 			constraints[a] = constraint.Naming(pins[0])

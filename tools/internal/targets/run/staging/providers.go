@@ -10,7 +10,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/hub"
 )
@@ -32,45 +34,43 @@ func (m *Module) SelectPackages(constraints map[provider.Address]provider.Constr
 	return chosen, errors.Join(problems...)
 }
 
-// SelectPackage chooses as pin.Choose does. It never takes another version in place of one that is unavailable, and fails
-// if the lock file and the target's pin disagree: only sync can tell which of them counts.
+// SelectPackage chooses as with_mirror does. It never takes another version in place of one that is unavailable, and fails if the
+// record, the target's list and the lock file disagree.
 func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *lockfile.DependencyLock) (*Choice, error) {
 	if built := m.findBuilt(a); built != nil {
 		return m.acceptBuilt(built, c)
 	}
-	required, available := pin.OfProvider(a, c), m.Mirror.Versions(a)
-	candidates := m.providerCandidates(required, available)
-	locked, isLocked := lock.Pin(a)
-	if isLocked {
-		candidates.LockFile = []string{locked.Version.String()}
+	f, listed := m.factors(a, c), m.listed(a)
+	inFile, isInFile := lock.Pin(a)
+	if isInFile && c.Allows(inFile.Version) {
+		f.Present = inFile.Version.String()
 	}
-	text, origin := pin.Choose(required, candidates)
-	version, _ := provider.ParseVersion(text)
+	choice, locked := selection.Select(f), cmp.Or(f.Locked...)
+	version, _ := provider.ParseVersion(choice.Version)
 	pkg := m.findPackage(a, version)
-	pinned := cmp.Or(required.Newest(candidates.Pinned), required.Newest(candidates.Inherited))
-	overrulesRecord := m.Root != "" && len(candidates.Pinned) == 0 // a root has set aside a file that Git does not track
+	overrulesRecord := m.Root != "" && len(listed) == 0 // a root has set aside a file that Git does not track
 	switch {
-	case origin == pin.LockFile && pinned != "" && pinned != text && !slices.Contains(candidates.Pinned, text) && !overrulesRecord:
+	case f.Required.Newest(listed) != "" && !slices.Contains(listed, locked):
+		return nil, tfversions.ListDiffers([]string{cmp.Or(m.Root, m.Label)}, a.Short(m.Tool), f.Required.Newest(listed), locked)
+	case locked != "" && locked != choice.Version && !overrulesRecord:
 		return nil, fmt.Errorf("%s has %s %s, but the locked version for %s is %s.\n"+
 			"If Git does not track that file, delete it. Otherwise run: %s",
-			m.lockPath(), a.Short(m.Tool), text, cmp.Or(m.Root, m.Label), pinned, syncCommand)
-	case origin == pin.LockFile && pkg == nil:
-		return nil, cmp.Or(m.refusal(a, version), m.notLocked(a, version, available))
-	case origin == pin.LockFile:
-		return pkg, nil
-	case pkg == nil && pinned != "":
-		exact, _ := provider.ParseConstraint(pinned)
-		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, exact, provider.Version{}, available))
+			m.lockPath(), a.Short(m.Tool), version, cmp.Or(m.Root, m.Label), locked, syncCommand)
+	case pkg == nil && choice.Reason == selection.LockFile:
+		return nil, cmp.Or(m.refusal(a, version), m.notLocked(a, version))
 	case pkg == nil:
-		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, c, provider.Version{}, available))
+		if locked != "" {
+			c, _ = provider.ParseConstraint(locked)
+		}
+		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, c, provider.Version{}))
+	case choice.Reason == selection.Unrecorded && f.Matching == "":
+		if err := cmp.Or(m.noPackage(a, c, version), m.checkSettled(f)); err != nil {
+			return nil, err
+		}
 	}
-	if err := cmp.Or(m.noPackage(a, c, version, available), m.checkSettled(required, candidates.Workspace)); err != nil &&
-		origin == pin.Workspace {
-		return nil, err
-	}
-	if isLocked {
+	if isInFile && f.Present == "" {
 		return nil, fmt.Errorf("%s has %s %s, and the configuration requires %s. If that constraint is a mistake, correct it.\n%s",
-			m.lockPath(), a.Short(m.Tool), locked.Version, c.Canonical(), newLock())
+			m.lockPath(), a.Short(m.Tool), inFile.Version, c.Canonical(), newLock())
 	}
 	return pkg, nil
 }
@@ -154,9 +154,9 @@ func (m *Module) refusal(a provider.Address, v provider.Version) error {
 }
 
 // notLocked says that the locked version of a provider is not there, and how to go on.
-func (m *Module) notLocked(a provider.Address, locked provider.Version, listed []provider.Version) error {
+func (m *Module) notLocked(a provider.Address, locked provider.Version) error {
 	name := a.Short(m.Tool)
-	problem := fmt.Sprintf("%s has %s %s, and %s %s.", m.lockPath(), name, locked, m.entriesFile(), has(listed))
+	problem := fmt.Sprintf("%s has %s %s, and %s %s.", m.lockPath(), name, locked, m.entriesFile(), m.has(a))
 	if m.Mirror.MirrorJSON != "" {
 		return fmt.Errorf("%s\n%s\nIf Git does not track that .terraform.lock.hcl, delete it first", problem, m.gathering())
 	}
@@ -166,7 +166,7 @@ func (m *Module) notLocked(a provider.Address, locked provider.Version, listed [
 
 // noPackage says why the newest version that a module accepts cannot be had, and which line adds one. It is nil if
 // chosen is that version. An unspecified one means that there is none at all.
-func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen provider.Version, listed []provider.Version) error {
+func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen provider.Version) error {
 	for _, r := range m.Mirror.Refused {
 		if r.Source == a.String() && r.Concerns(c, chosen) || r.Source == "" && chosen.IsUnspecified() {
 			return errors.New(r.Reason)
@@ -179,7 +179,7 @@ func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen pro
 	if c.String() != "" {
 		wanted, entry = " "+c.Canonical(), entry+":"+c.Canonical()
 	}
-	problem := fmt.Sprintf("%s requires %s%s, and %s %s.", m.Label, a.Short(m.Tool), wanted, m.entriesFile(), has(listed))
+	problem := fmt.Sprintf("%s requires %s%s, and %s %s.", m.Label, a.Short(m.Tool), wanted, m.entriesFile(), m.has(a))
 	if m.Mirror.MirrorJSON != "" {
 		return fmt.Errorf("%s\n%s\nSync cannot read generated files. If only those need the provider, add %q to the list in %s yourself",
 			problem, m.gathering(), entry, m.Mirror.MirrorJSON)
@@ -187,15 +187,11 @@ func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen pro
 	return fmt.Errorf("%s\nAdd to mirror of tf.download:\n    %q,"+thenSync, problem, entry)
 }
 
-func has(listed []provider.Version) string {
-	if len(listed) == 0 {
-		return "does not have it"
+func (m *Module) has(a provider.Address) string {
+	if versions := m.mirrored(a); len(versions) > 0 {
+		return "has " + strings.Join(versions, ", ")
 	}
-	var versions []string
-	for _, v := range listed {
-		versions = append(versions, v.String())
-	}
-	return "has " + strings.Join(versions, ", ")
+	return "does not have it"
 }
 
 // LockText returns a lock that names versions and no hashes: Bazel has checked the packages, and terraform would hash

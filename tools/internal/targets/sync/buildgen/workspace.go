@@ -79,10 +79,10 @@ func (w *Workspace) Generate() []buildtree.Change {
 }
 
 // Summarize tells what Generate has done. Call it after any Write.
-func (w *Workspace) Summarize(ctx context.Context, newRoots []*pin.Consumer) buildfiles.Summary {
+func (w *Workspace) Summarize(ctx context.Context) buildfiles.Summary {
 	s := buildfiles.Summary{
 		Modules: len(w.Tree.Modules), Roots: len(w.All), Continued: w.Continued(), Restored: w.Restored(),
-		Broken: w.Broken, Replaced: w.Replaced, Removed: w.Removed, CommittedLists: w.CommittedLists(newRoots),
+		Broken: w.Broken, Replaced: w.Replaced, Removed: w.Removed,
 	}
 	for _, orphan := range w.Orphans {
 		s.Orphans = append(s.Orphans, orphan)

@@ -33,7 +33,7 @@ func (s *Set) matchRoots() error {
 	if err != nil {
 		return err
 	}
-	s.old = s.withLatestPins(old, slices.Concat(roots, unread))
+	s.old = old
 	if s.comparison, err = inventory.Compare(s.old, append(roots, unread...), s.options.Moves); err != nil {
 		return err
 	}
@@ -41,6 +41,7 @@ func (s *Set) matchRoots() error {
 		if !r.isLeftOver() {
 			r.match = s.comparison.Matches[r.Label()]
 			r.isNew = hasRecord && r.match.Kind == inventory.New
+			r.restored = s.restoredLists(r)
 		}
 	}
 	if s.options.OnlyPins {
@@ -53,7 +54,6 @@ func (s *Set) matchRoots() error {
 	s.All = separateStates(s.All, s.States, s.findings)
 	s.All = withdraw(s.All, s.takesReservedAddress)
 	s.findShared()
-	s.reportRestoredPins()
 	return nil
 }
 
@@ -180,8 +180,7 @@ func (s *Set) record() (inventory.Inventory, []deployment.Orphan) {
 		all = append(all, s.States.Evaluate(r))
 		outcome.Abandoned = append(outcome.Abandoned, evaluated.Abandoned...)
 		if r.call != nil {
-			written := r.describeWith(s.tree, r.call.Attr, environment.MarkOfCall(r.call))
-			evaluated.Generated, evaluated.Providers, evaluated.RemoteModules = written.Generated, written.Providers, written.RemoteModules
+			evaluated.Generated = r.describeWith(s.tree, r.call.Attr, environment.MarkOfCall(r.call)).Generated
 		}
 		if r.isLeftOver() && r.Rule != nil {
 			outcome.LeftOver = append(outcome.LeftOver, s.States.asFound(r).Entry)
@@ -222,32 +221,6 @@ func (s *Set) UpdateInventory(isCheck bool) ([]buildtree.Change, []deployment.Or
 		return nil, orphans
 	}
 	return []buildtree.Change{change}, orphans
-}
-
-// repinInventory gives the entries the lists of the rules, after Repin.
-func (s *Set) repinInventory() []buildtree.Change {
-	if s.inventory.text == nil {
-		return nil
-	}
-	now := s.old
-	now.Roots = slices.Clone(now.Roots)
-	rules := map[string]*Root{}
-	for _, r := range s.All {
-		if r.Rule != nil && r.match.Entry != nil {
-			rules[r.match.Entry.Label] = r
-		}
-	}
-	for i, e := range now.Roots {
-		if r := rules[e.Label]; r != nil && r.match.Entry.State == e.State { // a left state may have the same label
-			r.pkg.File.Sync()
-			written := r.describeWith(s.tree, r.Rule.Attr, environment.Mark{})
-			now.Roots[i] = e.WithPins(written.Providers, written.RemoteModules)
-		}
-	}
-	if change, isNeeded := s.inventory.change(now); isNeeded {
-		return []buildtree.Change{change}
-	}
-	return nil
 }
 
 // Continued returns the present label of each root that continues the entry of another label, by that label.

@@ -104,7 +104,7 @@ func (f InventoryFile) change(now inventory.Inventory) (_ buildtree.Change, isNe
 // hasFormerLayout reports whether the next change would rewrite lines that it does not concern, and so conflict with other branches.
 func (f InventoryFile) hasFormerLayout() bool { return f.content.HasFormerLayout(f.text) }
 
-// isStale reports whether a check fails for the file. One that is missing passes, and so do outdated pins and notes of the past.
+// isStale reports whether a check fails for the file. One that is missing passes, and so do former pins and notes of the past.
 func (f InventoryFile) isStale(now inventory.Inventory) bool {
 	return f.text != nil && (f.isConflicted || !now.Present().Equal(f.content.Present()))
 }

@@ -10,7 +10,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
 // packageLister decides on the providers, remote modules and built providers that rules list.
@@ -87,7 +86,6 @@ func (p packageLister) unreplaced(consumer *pin.Consumer, listed []string) []str
 func (p packageLister) retained(r *Root) []string {
 	old := cmp.Or(r.Rule, r.replaces)
 	entries := buildtree.AttrStrings(old, "providers")
-	restored, isRestored := r.restoredLists()
 	switch {
 	case r.Module == nil:
 		return nil
@@ -97,8 +95,8 @@ func (p packageLister) retained(r *Root) []string {
 		return nil // neither its rule nor its entries are touched
 	case (p.prune || p.dropsCopied && r.isNew && r.Rule != nil) && len(r.Consumer.Config.Unknown) == 0 && !r.Consumer.Config.HasUnresolved():
 		entries = buildtree.KeptStrings(old, "providers")
-	case isRestored:
-		entries = slices.Clone(restored.Providers)
+	case r.restored.Present:
+		entries = slices.Clone(r.restored.Providers)
 	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
 		for source, version := range r.Module.Read.Locked {
 			entries = append(entries, pin.Short(source, p.tool)+":"+version)
@@ -116,14 +114,4 @@ func (p packageLister) address(entry string) provider.Address {
 	source, _ := config.SplitEntry(entry)
 	a, _ := provider.ParseAddress(source, p.tool)
 	return a
-}
-
-// restoredLists returns the pins of the entry that a root continues, if they take the place of its rule's.
-func (r *Root) restoredLists() (_ pin.Lists, ok bool) {
-	e := r.match.Entry
-	if e == nil || len(e.Providers)+len(e.Modules) == 0 {
-		return pin.Lists{}, false
-	}
-	hasOwn := r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry())
-	return pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules, IsRestored: r.Rule == nil}, !hasOwn
 }

@@ -55,33 +55,6 @@ func readLastCommit(ctx context.Context, t *buildtree.Tree, tool provider.Tool, 
 	return c
 }
 
-// pinnedRule returns the rule with a label in HEAD, or nil unless that lists pins.
-func (c lastCommit) pinnedRule(label string) *inventory.Entry {
-	if c.rules() == nil {
-		return nil
-	}
-	if rule := c.rules().Find(label); rule != nil && rule.HasPins() {
-		return rule
-	}
-	return nil
-}
-
-// withRulePins returns an entry with the pins of its rule in HEAD, which a bot may have changed without committing the inventory. Pins that
-// a run has recorded since that commit are newer, and stay.
-func (c lastCommit) withRulePins(e inventory.Entry) inventory.Entry {
-	if c.file() == nil {
-		return e
-	}
-	committed := c.file().Find(e.Label)
-	if committed == nil || !committed.HasPinsOf(e) {
-		return e
-	}
-	if rule := c.pinnedRule(e.Label); rule != nil {
-		return e.WithPins(rule.Providers, rule.Modules)
-	}
-	return e
-}
-
 // committedRoots describes the roots of the last commit. It takes the rules of unchanged BUILD files from the tree.
 func committedRoots(t *buildtree.Tree, changed map[string][]byte, isFile func(string) bool) (described []deployment.Deployment) {
 	for _, d := range committedPackages(t, changed) {

@@ -11,8 +11,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
 func listsOf(r *rule.Rule) pin.Lists {
@@ -37,30 +39,32 @@ func WrittenLists(t *buildtree.Tree) map[string]pin.Lists {
 	return all
 }
 
-// Lists is WrittenLists with the pins that roots get back from the entries that they continue.
+// Lists is WrittenLists with what the inventory tells about the roots.
 func (s *Set) Lists() map[string]pin.Lists {
 	all := WrittenLists(s.tree)
 	for _, r := range s.All {
-		if lists, ok := r.restoredLists(); ok {
+		if r.restored.IsRestored {
+			all[r.Label()] = r.restored
+		} else if lists, e := all[r.Label()], r.match.Entry; r.Rule != nil {
+			lists.IsUnrecorded = r.isNew || e != nil && bazellabel.Name(e.Label) != r.name
 			all[r.Label()] = lists
 		}
 	}
 	return all
 }
 
-// CommittedLists returns the pins that the last commit has for some roots, by label.
-func (s *Set) CommittedLists(roots []*pin.Consumer) map[string]pin.Lists {
-	all := map[string]pin.Lists{}
-	if len(roots) == 0 || s.head.inventory() == nil {
-		return all
+// restoredLists returns those of a root that takes the versions of the entry that it continues, in place of any in its own rule.
+func (s *Set) restoredLists(r *Root) pin.Lists {
+	e := r.match.Entry
+	if e == nil || r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry()) {
+		return pin.Lists{}
 	}
-	for _, c := range roots {
-		if e := s.head.inventory().Find(c.Label); e != nil {
-			e = cmp.Or(s.head.pinnedRule(c.Label), e)
-			all[c.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
-		}
+	// Up to generation 20, a left state took its root's versions out of the record.
+	isLeft := e.HasPins() && s.old.Find(e.Label) == nil
+	if rules := s.head.rules(); rules != nil && !isLeft {
+		e = cmp.Or(rules.Find(e.Label), e)
 	}
-	return all
+	return pin.Lists{IsRoot: true, Present: e.HasPins(), Providers: e.Providers, Modules: e.Modules, IsRestored: true, IsUnrecorded: isLeft}
 }
 
 // ParseLists is WrittenLists for the text of a package's BUILD file. An invalid file lists nothing.
@@ -95,6 +99,12 @@ func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *c
 		t.WithKeepComment = pin.Lists{Providers: buildtree.KeptStrings(old, "providers"), Modules: buildtree.KeptStrings(old, "remote_modules")}
 		return t
 	}
+	gone, written := map[string][]string{}, WrittenLists(s.tree)
+	for _, e := range s.old.Continuable() {
+		if _, hasRule := written[e.Label]; !hasRule {
+			gone[e.Module] = append(gone[e.Module], tfversions.TargetName(e.Module, e.Label))
+		}
+	}
 	isCompared := slices.ContainsFunc(s.tree.All, func(d *buildtree.Directory) bool {
 		return len(d.RulesOf(buildtree.RequirementsTestKind)) > 0
 	})
@@ -107,6 +117,7 @@ func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *c
 		}
 		own.HasHiddenRoots = d.proxy != nil
 		own.HasUnseenRoots = d.hasHiddenRoots
+		own.GoneRoots = gone[d.Path]
 		d.consumer = pin.NewDirectory(d.Path, d.Read, own, scopeOf(d.Path, own.Label, d.Read), lock)
 		if d.proxy != nil {
 			d.proxy.Consumer = d.consumer
@@ -174,7 +185,7 @@ func (s *Set) Repin() (changes []buildtree.Change) {
 			changes = append(changes, change.WithOldNewlines())
 		}
 	}
-	return append(changes, s.repinInventory()...)
+	return changes
 }
 
 // Unmanaged returns the existing modules and their root modules, by the directory of the module.

@@ -58,6 +58,7 @@ type Root struct {
 
 	asFound     inventory.Root
 	match       inventory.Match
+	restored    pin.Lists             // see restoredLists
 	isNew       bool                  // a record of the earlier roots shows that it continues none of them
 	kept        []environment.Setting // the values that it has had before it moved
 	isWithdrawn bool                  // its rule stays as it is until the user has acted
