@@ -118,7 +118,7 @@ func TestSectionOutlastsItsRoot(t *testing.T) {
 // Both samples have dev at 1.1.0, prod at 1.0.0, and the left state of qa, which had 1.2.0 and was renamed to test.
 func TestFrozenRoots(t *testing.T) {
 	t.Parallel()
-	for _, sample := range []string{"generation_20_roots"} {
+	for _, sample := range []string{"generation_20_roots", "generation_21"} {
 		t.Run(sample, func(t *testing.T) {
 			w := newTeam(t)
 			for _, version := range []string{"1.0.0", "1.1.0", "1.2.0"} {
