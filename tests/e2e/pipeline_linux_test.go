@@ -51,7 +51,7 @@ const pipelineFixture = `
 git init --quiet --bare ../origin
 git init --quiet --initial-branch=main
 git remote add origin ../origin
-mkdir -p .rules_tf_mirror/bin ../bin live/{dev,dev2,prod,shared} modules/{app,net}
+mkdir -p .rules_tf_mirror/bin ../bin live/{common,dev,dev2,prod,shared} modules/{app,net}
 for dir in live/* modules/*; do echo "# $dir" >$dir/main.tf; done
 for dir in live/{dev,dev2,prod}; do echo '  backend "s3" {}' >$dir/backend.tf; done
 printf '%s\n' tfplan plans.enc '*.zip' >.gitignore
@@ -60,6 +60,7 @@ cat >.rules_tf_mirror/bin/tflock <<'END'
 [[ $1 != "$FAILING" ]] || exit 1
 [[ $1 == --tree ]] || exec echo "{${UPGRADED:+\"diff\": [{\"root\": \"$UPGRADED\"\}]}}"
 echo '{"roots": [
+  {"root": "'"${COMMON-live/common}"'", "uses": []},
   {"root": "live/dev", "uses": [{"kind": "local", "source": "modules/app", "uses": [{"kind": "local", "source": "modules/net"}]}]},
   {"root": "live/dev2", "uses": [{"kind": "module", "source": "modules/net"}]},
   {"root": "live/prod", "uses": [{"kind": "local", "source": "live/shared"}]},
@@ -110,9 +111,12 @@ func TestPipelineScripts(t *testing.T) {
 		{"a module among the roots", "merge live/shared/main.tf; " + changed, "live/prod"},
 		{"a moved file", "git mv live/dev2/main.tf live/prod/dev2.tf; merge; " + changed, "live/dev2 live/prod"},
 		{"another file", "merge live/.terraform-version; " + changed, all},
+		{"a file that roots may link to", "merge live/common/main.tf; " + changed, all},
+		{"a Bazel target", "COMMON=//live/common:tf " + changed, "failed"},
 		{"an unknown difference", "FAILING=--check " + changed, all},
 		{"a failed view", "FAILING=--tree " + changed, "failed"},
 
+		{"no key", "PLAN_KEY= ci/plan applied >&2 || echo failed; [[ ! -e plans.enc ]]", "failed"},
 		{"the first run", "plan; if grep -q secret plans.enc; then exit 1; fi; apply", all},
 		{"no change", "plan; [[ ! -e plans.enc ]]", ""},
 		{"a newer merge", "merge live/dev/a.tf; plan; merge live/prod/a.tf; git checkout -q HEAD~; apply; git checkout -q main", "failed"},
