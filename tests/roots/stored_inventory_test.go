@@ -30,8 +30,13 @@ func testStoredInventory(m monorepo) {
 	run("question", testStoredClaim)
 }
 
-func (s stored) inventory() (content any) {
+// inventory returns what the file says, without the versions of its roots, which sync no longer stores there.
+func (s stored) inventory() (content map[string]any) {
 	s.must(json.Unmarshal([]byte(s.read("tf_inventory.json")), &content))
+	for _, root := range content["roots"].([]any) {
+		delete(root.(map[string]any), "providers")
+		delete(root.(map[string]any), "remote_modules")
+	}
 	return content
 }
 
