@@ -18,8 +18,8 @@ var mayImportFormer = []string{
 	"internal/lock/history",
 	"internal/lock/locktarget",
 	"internal/mirror/gather",
-	"internal/serve/records",
-	"internal/serve/served",
+	"internal/serve/checkout/records",
+	"internal/serve/copies/modinstall",
 	"internal/targets/run/staging",
 }
 

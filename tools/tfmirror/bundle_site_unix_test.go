@@ -21,7 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/store"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

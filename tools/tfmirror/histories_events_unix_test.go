@@ -11,8 +11,8 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/serve/served"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 const hostPlatform = runtime.GOOS + "_" + runtime.GOARCH
@@ -252,7 +252,7 @@ func (h *timeline) tryUnlockedModule() {
 	before := c.snapshot()
 	c.write(h.configurationOf(dir), revealing("root", "demo", ">= 1.0.0", "net", version)+localBackend)
 	strict := c.observe(dir, c.withMirror("--locked", h.program, "init")...)
-	if strict.passed || !strings.Contains(strict.output, served.ErrUnverified.Error()) {
+	if strict.passed || !strings.Contains(strict.output, modinstall.ErrUnverified.Error()) {
 		h.Fatalf("--locked has not refused the module:\n%s", strict.output)
 	}
 	// This init fails after the download if the mirror lacks a provider of the new version.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // newLinkedTeam has locked dev and prod, which share a lock file through a link, and live, which has none. All have version 1.0.0 of

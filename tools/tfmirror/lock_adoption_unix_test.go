@@ -17,7 +17,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // A bot's pull request upgrades dev within its constraint, and edits only the lock file, as docs/integrations/bots.md describes.

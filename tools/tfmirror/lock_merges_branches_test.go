@@ -15,7 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
 )
 
 // This file has the part of TestMergeHistories that concerns each directory's commit of the Git branch.

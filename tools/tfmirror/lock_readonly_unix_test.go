@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // An upgrade of demo rewrites the file of a plain init. The entry of the other provider keeps its hashes, with one platform's h1:.

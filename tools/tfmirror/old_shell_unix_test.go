@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/shell"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // refactoring is the last part of a sequence, in which code moves. No root changes a version because of that.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // Terragrunt runs the committed lock file of a local source in each unit that has none.

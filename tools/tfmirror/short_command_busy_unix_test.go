@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/serve/copies/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/shortcommand"

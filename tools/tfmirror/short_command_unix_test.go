@@ -13,7 +13,7 @@ import (
 
 	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/serve/evaluation/evaluationtest"
+	"rules_tf_mirror/tools/internal/serve/start/evaluation/evaluationtest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/shortcommand"

@@ -17,8 +17,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
-	"rules_tf_mirror/tools/internal/serve/locate"
-	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets"
 )
@@ -83,8 +83,8 @@ func (w *branchTeam) expectServed(dir, name string) {
 		return
 	}
 	defer os.RemoveAll(w.path(dir + "/.terraform"))
-	locked := served.For(locate.Find(fsutil.RealPath(w.path(dir)), w.dir, ""), w.servedMirror(), provider.Terraform, targets.RootsOf)
-	_, err := locked.Install(w.Context(), served.Command{Line: tfcli.CommandLine{Command: "init"}, OnlyLocked: true})
+	locked := modinstall.For(locate.Find(fsutil.RealPath(w.path(dir)), w.dir, ""), w.servedMirror(), provider.Terraform, targets.RootsOf)
+	_, err := locked.Install(w.Context(), modinstall.Command{Line: tfcli.CommandLine{Command: "init"}, OnlyLocked: true})
 	w.must(err)
 	if copies, _ := filepath.Glob(w.path(dir + "/.terraform/modules/*/" + name + "/main.tf")); len(copies) == 0 {
 		w.Errorf("with_mirror does not give %s the commit %q", dir, name)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/serve/records"
-	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
@@ -86,7 +86,7 @@ func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
 	u.expect("refused", "excluded", "--locked terraform init")
 	bundle := t.TempDir() + "/bundle"
 	u.copy.passes(".", u.copy.exportCommand(bundle)...)
-	u.copy.stops(served.ErrUnverified, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
+	u.copy.stops(modinstall.ErrUnverified, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
 		bundle+"/with_mirror", "--locked", "terraform", "plan")
 
 	u.lock(0)

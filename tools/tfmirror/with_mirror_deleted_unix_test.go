@@ -13,7 +13,7 @@ import (
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 )
 
 // expectWithMirror runs with_mirror as the target of the output base. It is "silent" about the lock file, has "warned" or has "refused".

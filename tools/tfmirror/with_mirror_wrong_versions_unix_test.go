@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/lock/locktarget"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // newTrialWithBystanders is newTrial with a third directory. dev is between prod, which is behind, and next, which is ahead.

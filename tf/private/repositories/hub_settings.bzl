@@ -1,6 +1,6 @@
 """What the hub's targets would tell the helper. A short command asks this file instead, and so needs no Bazel.
 
-See tools/internal/serve/evaluation. An end-to-end test compares the result with a bundle that Bazel has exported.
+See tools/internal/serve/start/evaluation. An end-to-end test compares the result with a bundle that Bazel has exported.
 """
 
 load(":hub_repo.bzl", "default_mirror_json", "mirror_index", "with_reasons")

@@ -25,7 +25,7 @@ func (Seam) ParseLists(dir string, text []byte) map[string]pin.Lists {
 	return rootset.ParseLists(dir, text)
 }
 
-// RootsOf implements served.RootsFunc. The inventory knows the other packages that have roots of the directory.
+// RootsOf implements modinstall.RootsFunc. The inventory knows the other packages that have roots of the directory.
 func RootsOf(workspace, dir string) map[string]pin.Lists {
 	roots, packages := map[string]pin.Lists{}, map[string]bool{dir: true}
 	recorded, _, _ := inventory.Read(workspace) // sync and the roots report a damaged file

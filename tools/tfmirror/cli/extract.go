@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/mirror/fetch"
-	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
 )
 
 // newExtractCommand returns `tfmirror extract`, for the repositories of providers and tools. If it fails, Bazel unpacks the archive.

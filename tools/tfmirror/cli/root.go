@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/serve/bundle"
-	"rules_tf_mirror/tools/internal/serve/withmirror"
+	"rules_tf_mirror/tools/internal/serve/start/bundle"
+	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/printable"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/serve/evaluation"
 	"rules_tf_mirror/tools/internal/serve/start"
+	"rules_tf_mirror/tools/internal/serve/start/evaluation"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/targets/run/staging"
 )
 

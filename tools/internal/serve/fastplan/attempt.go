@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/heldlog"
+	"rules_tf_mirror/tools/internal/serve/fastplan/heldlog"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

@@ -1,6 +1,3 @@
-// Package fastplan runs `plan`, `show` and `validate` against the proxies of package schemacache, which spare terraform the schemas of the
-// types that a root does not use. Whenever that could change the result, or would not pay, it silently leaves
-// the command to the plain path.
 package fastplan
 
 import (
@@ -12,8 +9,8 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/heldlog"
-	"rules_tf_mirror/tools/internal/serve/schemacache"
+	"rules_tf_mirror/tools/internal/serve/fastplan/heldlog"
+	"rules_tf_mirror/tools/internal/serve/fastplan/schemacache"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

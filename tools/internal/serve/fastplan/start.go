@@ -12,7 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/schemacache"
+	"rules_tf_mirror/tools/internal/serve/fastplan/schemacache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

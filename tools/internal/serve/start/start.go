@@ -1,8 +1,3 @@
-// Package start decides which settings a short command runs with. There are three sources:
-//
-//   - Package evaluation derives them from the committed files. That is the usual one, and needs no Bazel.
-//   - If it gives up, the script has Bazel build :with_mirror_on_demand, and becomes that target's helper; see FromBazel.
-//   - The last result of either serves the commands that must not wait or fail, such as fmt in an editor, or force-unlock in a conflict.
 package start
 
 import (
@@ -13,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/serve/evaluation"
 	"rules_tf_mirror/tools/internal/serve/onpath"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
 	"rules_tf_mirror/tools/internal/serve/printer"
-	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/store"
-	"rules_tf_mirror/tools/internal/serve/withmirror"
+	"rules_tf_mirror/tools/internal/serve/start/evaluation"
+	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )

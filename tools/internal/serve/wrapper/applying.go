@@ -5,9 +5,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/serve/copies/tgcache"
 	"rules_tf_mirror/tools/internal/serve/inuse"
-	"rules_tf_mirror/tools/internal/serve/store"
-	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
 )
 
 // holdFiles keeps other commands from replacing what an apply or a test reads: the unit's source, the modules, and the programs in Bazel's

@@ -17,8 +17,8 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/inuse"
-	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/store"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

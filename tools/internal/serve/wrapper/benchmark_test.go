@@ -17,9 +17,9 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/serve/locate"
-	"rules_tf_mirror/tools/internal/serve/records/recordstest"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
-	"rules_tf_mirror/tools/internal/serve/records/recordstest"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

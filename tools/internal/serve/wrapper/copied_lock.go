@@ -10,10 +10,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/locate"
-	"rules_tf_mirror/tools/internal/serve/selection"
-	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/checkout/selection"
+	"rules_tf_mirror/tools/internal/serve/copies/tgcache"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
-	"rules_tf_mirror/tools/internal/serve/records"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // checkExcluded stops a plan with a release that exclude_versions has gained since the last lock. A saved plan has its versions already,

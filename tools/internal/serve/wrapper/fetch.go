@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"rules_tf_mirror/tools/internal/serve/ondemand"
+	"rules_tf_mirror/tools/internal/serve/packages/ondemand"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
 	"rules_tf_mirror/tools/internal/serve/printer"
-	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 )

@@ -7,10 +7,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
-// moduleFetch returns served.Locked.Fetch. Once a command unpacks a module, Bazel is to expect the rest of the directory's packages.
+// moduleFetch returns modinstall.Locked.Fetch. Once a command unpacks a module, Bazel is to expect the rest of the directory's packages.
 func moduleFetch(ctx context.Context, c command, dir directory) func(stage.RemoteModule) (stage.RemoteModule, error) {
 	expect := sync.OnceFunc(func() {
 		if !c.line.Use().NeedsPlan() { // a saved plan may need other packages than the configuration

@@ -14,7 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/serve/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

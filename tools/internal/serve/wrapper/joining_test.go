@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
-	"rules_tf_mirror/tools/internal/serve/records"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
 )
 
 func TestJoiningDirectoryKeepsItsUntrackedLockFile(t *testing.T) {

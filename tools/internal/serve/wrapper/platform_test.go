@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/records/recordstest"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 func TestInitAdvisesUpgradingAProviderThatLacksThePlatform(t *testing.T) {

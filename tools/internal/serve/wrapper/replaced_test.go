@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // verifiedCheckout has a mirror that knows the checksum of demo's archive, and a directory that requires only that provider.

@@ -8,8 +8,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/planmark"
-	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/serve/copies/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

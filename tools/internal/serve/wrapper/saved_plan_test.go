@@ -12,9 +12,9 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/planmark"
-	"rules_tf_mirror/tools/internal/serve/served"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 const branch = "git::https://git.acme.dev/infra/db.git?ref=main"
@@ -58,7 +58,7 @@ func TestSavedPlanIsAppliedOnlyWithItsModules(t *testing.T) {
 		w.savePlan("saved")
 		w.pullBranch("second")
 		w.want(0, "providers", "providers", "schema", "-json")
-		w.wantIn(w.want(1, "", "apply", "saved").Stderr, served.ErrPlanOutdated.Error())
+		w.wantIn(w.want(1, "", "apply", "saved").Stderr, modinstall.ErrPlanOutdated.Error())
 		w.want(0, "show", "show", "saved")
 		w.wantRun("")
 
@@ -77,7 +77,7 @@ func TestPlanBehindALinkIsAppliedOnlyWithItsModules(t *testing.T) {
 	w.pullBranch("second")
 	w.want(0, "providers", "providers", "schema", "-json")
 	for _, file := range []string{"latest", "saved"} {
-		w.wantIn(w.want(1, "", "apply", file).Stderr, served.ErrPlanOutdated.Error())
+		w.wantIn(w.want(1, "", "apply", file).Stderr, modinstall.ErrPlanOutdated.Error())
 	}
 	w.wantRun("")
 }
@@ -113,7 +113,7 @@ func TestPlanOfTheBareToolIsComparedByVersion(t *testing.T) {
 	w.barePasses("plan", "-out=saved")
 	w.pull(newer)
 	w.want(0, "validate", "validate")
-	w.wantIn(w.want(1, "", "apply", "saved").Stderr, served.ErrPlanOutdated.Error(), older+" → "+newer)
+	w.wantIn(w.want(1, "", "apply", "saved").Stderr, modinstall.ErrPlanOutdated.Error(), older+" → "+newer)
 	w.pull(older)
 	w.want(0, "init", "init")
 	w.want(0, "apply", "apply", "saved")
@@ -241,7 +241,7 @@ func TestEncryptedPlanIsAppliedOnlyWithItsModules(t *testing.T) {
 	}
 	w.pullBranch("second")
 	w.want(0, "providers", "providers", "schema", "-json")
-	w.wantIn(w.want(1, "", "apply", "saved").Stderr, served.ErrPlanOutdated.Error())
+	w.wantIn(w.want(1, "", "apply", "saved").Stderr, modinstall.ErrPlanOutdated.Error())
 	w.barePasses("show", "saved")
 
 	w.pullBranch("first")
@@ -279,7 +279,7 @@ func TestEncryptedPlanIgnoresOnlyTheModulesOfTests(t *testing.T) {
 	w.want(0, "plan", "plan", "-out=without_call")
 
 	visit("second", callsLocal)
-	w.wantIn(w.want(1, "", "apply", "with_call").Stderr, served.ErrPlanOutdated.Error())
+	w.wantIn(w.want(1, "", "apply", "with_call").Stderr, modinstall.ErrPlanOutdated.Error())
 	w.want(0, "apply", "apply", "without_call")
 }
 
@@ -355,5 +355,5 @@ func TestCrashLeavesAnOlderPlanItsMark(t *testing.T) {
 	w.pullBranch("second")
 	w.before("plan", "exit 2")
 	w.want(2, "plan", "plan", "-detailed-exitcode", "-out=saved")
-	w.wantIn(w.want(1, "", "apply", "saved").Stderr, served.ErrPlanOutdated.Error())
+	w.wantIn(w.want(1, "", "apply", "saved").Stderr, modinstall.ErrPlanOutdated.Error())
 }

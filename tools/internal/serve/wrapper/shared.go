@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/serve/onpath"
-	"rules_tf_mirror/tools/internal/serve/store"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )

@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
-	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

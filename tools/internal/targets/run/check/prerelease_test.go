@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // The module is pinned to a prerelease that only its caller names.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )

@@ -3,7 +3,7 @@ package root
 import (
 	"testing"
 
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 func TestExcludedReleaseIsNotPlanned(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/serve/planmark"
-	"rules_tf_mirror/tools/internal/serve/served"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -149,7 +149,7 @@ func appliesOnlyWithItsModules(p *project) {
 	first := p.mirror.Modules[0]
 	p.mirror.Modules[1].Source = first.Source // as when a branch has moved
 	p.mirror.Modules = p.mirror.Modules[1:]
-	p.stops(served.ErrPlanOutdated, "apply", "saved")
+	p.stops(modinstall.ErrPlanOutdated, "apply", "saved")
 	p.ok("validate")
 	p.mirror.Modules[0] = first
 	if p.want(0, "1 added", "apply", "saved"); fsutil.Load("live/.terraform/modules/m/script") != "first" {

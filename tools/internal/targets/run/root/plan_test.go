@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/serve/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"

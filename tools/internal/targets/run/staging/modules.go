@@ -9,9 +9,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/module"
-	"rules_tf_mirror/tools/internal/serve/locate"
-	"rules_tf_mirror/tools/internal/serve/served"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // Installer puts the package of a call into a directory. record has no Dir yet.
@@ -23,8 +23,8 @@ func Unpack(_ config.Record, pkg *stage.RemoteModule, dir string) error {
 }
 
 // Locked returns the target's modules for a working directory.
-func (m *Module) Locked(dir string) *served.Locked {
-	locked := served.ForTarget(locate.Place{Dir: dir, Name: m.name()}, m.Label, m.Root, m.Mirror, m.Tool)
+func (m *Module) Locked(dir string) *modinstall.Locked {
+	locked := modinstall.ForTarget(locate.Place{Dir: dir, Name: m.name()}, m.Label, m.Root, m.Mirror, m.Tool)
 	locked.Records = m.records()
 	return locked
 }
@@ -50,7 +50,7 @@ func (m *Module) Load(dir string, o config.Options, install Installer) (*config.
 
 // installModule installs the package of a call with all its files, below the call's key.
 func (m *Module) installModule(
-	locked *served.Locked, dir string, call config.Call, installed []config.Record, install Installer,
+	locked *modinstall.Locked, dir string, call config.Call, installed []config.Record, install Installer,
 ) (config.Record, error) {
 	record := config.Record{Key: call.Key}
 	source, err := stage.ParseCall(call, m.Tool, installed)

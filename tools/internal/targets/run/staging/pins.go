@@ -14,9 +14,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/former"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/serve/records"
-	"rules_tf_mirror/tools/internal/serve/selection"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/checkout/selection"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

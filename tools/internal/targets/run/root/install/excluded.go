@@ -2,7 +2,7 @@ package install
 
 import (
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // CheckExcluded fails if a required provider or an installed module has a release that exclude_versions has gained since the last lock.

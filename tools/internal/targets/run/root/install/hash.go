@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
-	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/staging"

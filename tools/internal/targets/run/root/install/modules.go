@@ -10,11 +10,11 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
 	"rules_tf_mirror/tools/internal/serve/inuse"
-	"rules_tf_mirror/tools/internal/serve/planmark"
-	"rules_tf_mirror/tools/internal/serve/refill"
-	"rules_tf_mirror/tools/internal/serve/served"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
@@ -23,7 +23,7 @@ import (
 // Modules keeps .terraform/modules of the working directory equal to the verified packages. The plain tool and with_mirror install
 // there too, and modules write into their own directories.
 type Modules struct {
-	served.Installation
+	modinstall.Installation
 
 	t         *target.Root
 	dir       workdir.Dir
@@ -39,7 +39,7 @@ func NewModules(t *target.Root, dir workdir.Dir, lease *workdir.Lease, notesFile
 
 // Install reads the configuration into Config, and installs the remote modules that it calls.
 func (m *Modules) Install(ctx context.Context, line tfcli.CommandLine, o config.Options) (err error) {
-	run := served.TargetRun{
+	run := modinstall.TargetRun{
 		Options: o, Plans: line.Plans(), MayChange: m.lease.IsExclusive(), Omits: m.omits, Missing: m.t.Contents.NoModule,
 		UsesOnlyBackend: line.Use() == tfcli.UsesBackend,
 	}
@@ -50,7 +50,7 @@ func (m *Modules) Install(ctx context.Context, line tfcli.CommandLine, o config.
 		run.Earlier = m.readNotes()
 	}
 	m.Installation, err = m.locked().InstallForTarget(ctx, run)
-	if errors.Is(err, served.ErrMustChange) {
+	if errors.Is(err, modinstall.ErrMustChange) {
 		if err := m.lease.Exclusive(); err != nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func (m *Modules) Install(ctx context.Context, line tfcli.CommandLine, o config.
 	return err
 }
 
-func (m *Modules) locked() *served.Locked { return m.t.Contents.Locked(m.dir.Path()) }
+func (m *Modules) locked() *modinstall.Locked { return m.t.Contents.Locked(m.dir.Path()) }
 
 // Guard can keep with_mirror from replacing the copies. Other targets wait for the lease.
 func (m *Modules) Guard() inuse.Guard { return m.locked().Guard("") }
@@ -85,7 +85,7 @@ func (m *Modules) BeginPlan() (finish func(file string) error) {
 }
 
 // readNotes returns the copies that an earlier release has installed. It has noted each file's link, hash, or size and time.
-func (m *Modules) readNotes() map[string]served.EarlierCopy {
+func (m *Modules) readNotes() map[string]modinstall.EarlierCopy {
 	var notes map[string]struct {
 		Content string
 		Files   map[string]string
@@ -93,22 +93,22 @@ func (m *Modules) readNotes() map[string]served.EarlierCopy {
 	if !fsutil.LoadJSON(m.notesFile, &notes) {
 		return nil
 	}
-	copies := map[string]served.EarlierCopy{}
+	copies := map[string]modinstall.EarlierCopy{}
 	for key, note := range notes {
 		dir := filepath.Join(m.dir.Path(), stage.DataFolder, "modules", key)
-		files := refill.Fingerprint(dir)
+		files := inplace.Fingerprint(dir)
 		for name, content := range files {
 			file, noted := filepath.Join(dir, name), note.Files[name]
 			switch {
 			case noted == "":
 				delete(files, name)
 			case noted == digest.Stat(file): // which was also noted after a run had overwritten the file
-				files[name] = served.UnknownContent
-			case content != refill.LinkPrefix+noted && noted != digest.File(file):
+				files[name] = modinstall.UnknownContent
+			case content != inplace.LinkPrefix+noted && noted != digest.File(file):
 				delete(files, name)
 			}
 		}
-		copies[key] = served.EarlierCopy{Content: strings.TrimSuffix(note.Content, " with plain links"), Files: files}
+		copies[key] = modinstall.EarlierCopy{Content: strings.TrimSuffix(note.Content, " with plain links"), Files: files}
 	}
 	return copies
 }

@@ -9,7 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
 // ErrReadOnly says that `init -lockfile=readonly` has found a lock file that must change.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 )

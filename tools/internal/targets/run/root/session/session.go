@@ -9,8 +9,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
-	"rules_tf_mirror/tools/internal/serve/staleness"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/guard"
 	"rules_tf_mirror/tools/internal/targets/run/root/install"

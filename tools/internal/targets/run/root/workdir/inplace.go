@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/config/fileref"
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )

@@ -1,0 +1,184 @@
+package records
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/former"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/hub"
+)
+
+// ErrSwitchedRef stops a plan with a commit that may lack what the directory has applied from another source. The plan would destroy that.
+var ErrSwitchedRef = errors.New("a call has switched to a Git branch whose locked commit may be older than what it has applied")
+
+// Call is a call of a remote module, the source of a unit, or the template of a generated directory.
+type Call struct {
+	Dir        string // whose record counts
+	Source     module.Source
+	IsTemplate bool
+	// IsStateless marks a call in the tests of a module, which can destroy nothing, and cannot download the tip.
+	IsStateless bool
+
+	// These are as in former.Need. The zero values suit a source or a template.
+	Site, Home string
+	IsInUnit   bool
+}
+
+// Need returns what a former providers.json is asked about the call.
+func (c Call) Need() former.Need {
+	return former.Need{
+		Requirement: pin.Requirement{Kind: pin.Module, Source: c.Source.Package},
+		Site:        c.Site, Homes: []string{cmp.Or(c.Home, c.Dir)}, WithUnit: c.IsInUnit,
+	}
+}
+
+func (c Call) blocksIn(record *tfversions.Record) tfversions.Blocks {
+	return record.All().Of(c.Source.Package)
+}
+
+// IsRecorded reports whether the directory of a call has a current block for its source.
+func (r *Reader) IsRecorded(c Call) bool {
+	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
+	return slices.ContainsFunc(c.blocksIn(record), tfversions.Block.IsCurrent)
+}
+
+// Package returns the package for a call outside registries. Both results are nil if it is not locked.
+func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
+	source := c.Source.Package
+	plain, commits := r.packageOf(source, ""), r.commitsOf(source)
+	if !pin.MayMove(source, r.tool) {
+		return plain, nil
+	}
+	record, err := r.Of(c.Dir, c.Need())
+	if err != nil {
+		return nil, err
+	}
+	var commit string
+	switch found := c.blocksIn(record); {
+	case slices.ContainsFunc(found, tfversions.Block.IsCurrent):
+		commit = found[0].Version
+	case len(commits) == 0, plain != nil && r.isForAllCallers(c):
+		return plain, nil
+	case c.IsStateless && len(commits) == 1:
+		commit = commits[0]
+	default:
+		if commit, err = r.broughtCommit(c, found); commit == "" {
+			return nil, err
+		}
+	}
+	if pkg := r.packageOf(source, commit); pkg != nil || commit == "" {
+		return pkg, nil
+	}
+	refusal := func(name string) error {
+		return stage.ModuleRefusal(r.mirror.RefusedModules, module.Source{Package: name}, "", r.tool)
+	}
+	return nil, cmp.Or(refusal(module.AtCommit(source, commit)), refusal(source), r.Lacking(source, commit))
+}
+
+// isForAllCallers reports whether the package with the plain name of a ref also serves a directory without a block. A hand-written entry
+// is for the calls that locking cannot read, and a tag has one commit. A former providers.json has no file for a copy to take along.
+func (r *Reader) isForAllCallers(c Call) bool {
+	isTag := !c.Source.LooksLikeBranch() && len(r.commitsOf(c.Source.Package)) == 1
+	return isTag || !r.mirror.IsOnlyGathered(c.Source.Package, "") || r.IsFormer() && !r.canAsk(c.Dir)
+}
+
+// broughtCommit returns the commit that the next lock would give a call without a current block, because the call has returned or moved.
+// It returns "" if the call would get the tip, which only the tool can download. removed are the call's blocks.
+func (r *Reader) broughtCommit(c Call, removed tfversions.Blocks) (string, error) {
+	if !r.canAsk(c.Dir) {
+		return "", nil
+	}
+	source := c.Source.Package
+	if f, _ := r.forecasts(c.Dir); !f.IsCovered || slices.Contains(f.NeedsTip, source) { // without a forecast, the tip is the safe choice
+		return "", nil
+	}
+	find := func(next *tfversions.Record) tfversions.Blocks { return slices.Concat(c.blocksIn(next), removed) }
+	commit, _, err := r.Ask(Question{Dir: c.Dir, Source: source, Fitting: r.commitsOf(source), Find: find})
+	return commit, err
+}
+
+func (r *Reader) commitsOf(branch string) (commits []string) {
+	for _, pkg := range r.mirror.Modules {
+		if module.WithoutCommit(pkg.Source) == branch && !slices.Contains(commits, pkg.Package.Commit) {
+			commits = append(commits, pkg.Package.Commit)
+		}
+	}
+	return commits
+}
+
+// CheckBranches judges the calls of a directory that get a commit without a block of their own. For example, dev has applied ref=work,
+// and returns to ref=main, which another call of dev follows. The locked commit of main may lack the merged work, and only locking gives
+// dev the tip. So that stops a command that plans. For any other such call, the result is a warning.
+func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ error) {
+	var lines []string
+	for _, c := range calls {
+		source := c.Source.Package
+		if !c.Source.LooksLikeBranch() || len(r.commitsOf(source)) == 0 || !r.canAsk(c.Dir) {
+			continue
+		}
+		if plans && r.hasSwitched(c, calls) {
+			return "", fmt.Errorf("%w: %s in %s.\nTo lock the branch's latest commit for this directory, run: %s\n%s",
+				ErrSwitchedRef, module.Shown(source), c.Dir, hub.LockCommand(), AfterLocking())
+		}
+		if r.IsRecorded(c) || !r.mirror.IsOnlyGathered(source, "") {
+			continue
+		}
+		pkg, err := r.Package(c)
+		if errors.Is(err, ErrUnrecorded) { // a new unit may have been generated with the commit of its stack
+			return "", err
+		}
+		line := fmt.Sprintf("%s has no commit of %s yet, and gets the one that locking would select", c.Dir, module.Shown(source))
+		if pkg != nil && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) == 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("%s.\n%s\n%s", strings.Join(lines, ".\n"), HowToRecord(), AfterLocking()), nil
+}
+
+// hasSwitched reports whether the next lock would give a call the tip, while it may get the commit of its directory, of its stack or of a
+// hand-written entry until then. That is slow to ask, so the record is looked at first.
+func (r *Reader) hasSwitched(c Call, calls []Call) bool {
+	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
+	gainsCall := func(b tfversions.Block) bool {
+		isOtherRef := func(other tfversions.Block) bool {
+			return other.IsCurrent() && other.Repository() == b.Repository() && other.Source != b.Source
+		}
+		wasLocal := !c.IsTemplate && slices.Contains(b.LocalCalls, cmp.Or(c.Site, tfversions.SourceSite))
+		return wasLocal || len(b.Calls) > 0 && !b.Names(c.Site) && slices.ContainsFunc(record.Blocks, isOtherRef)
+	}
+	isLeft := func(b tfversions.Block) bool {
+		isCalled := slices.ContainsFunc(calls, func(other Call) bool { return other.Source.Package == b.Source })
+		return b.Kind == fact.OfModule && b.IsCurrent() && !isCalled
+	}
+	var mayHaveSwitched bool
+	switch {
+	case r.IsRecorded(c):
+		mayHaveSwitched = slices.ContainsFunc(c.blocksIn(record), gainsCall)
+	case r.mirror.IsOnlyGathered(c.Source.Package, ""):
+		mayHaveSwitched = c.IsTemplate
+	default:
+		record, _ = r.Of(c.Dir)
+		mayHaveSwitched = record != nil && (record.IsUnlocked || slices.ContainsFunc(record.Blocks, isLeft))
+	}
+	if !mayHaveSwitched {
+		return false
+	}
+	f, _ := r.forecasts(c.Dir) // without a forecast, nothing shows a switch
+	return slices.Contains(f.NeedsTip, c.Source.Package)
+}
+
+// HowToRecord follows a warning about a missing block.
+func HowToRecord() string {
+	return "Unless a directive excludes the directory, run: " + hub.LockCommand()
+}

@@ -1,0 +1,145 @@
+// Package records gives a run the versions that directories have locked, and finds their packages in the mirror.
+//
+// A directory's record is in its locked.tfversions, or in a section of another such file. Without one, a providers.json of an earlier
+// release may give it one. If a record lacks a block and the mirror has several versions, the next lock decides (next_lock.go).
+package records
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/former"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+)
+
+// Reader serves one command, and reads each file once. Directories are relative to the workspace, and may lie outside it. The empty
+// name stands for an unknown directory.
+type Reader struct {
+	// NextLock returns what the next lock would do for a directory. It reads the whole checkout, and is nil if there is none.
+	NextLock func(dir string) (Forecast, error)
+	// OnlyLocked refuses a version that the next lock has yet to record.
+	OnlyLocked bool
+
+	mirror    stage.Mirror
+	tool      provider.Tool
+	checkout  tfversions.Checkout // zero unless In has made the Reader
+	read      func(dir string) (*tfversions.Record, error)
+	former    func() (*former.Index, error)
+	forecasts func(dir string) (Forecast, error)
+}
+
+// New returns a Reader that gets the stored record of a directory from a function. If that is nil, no directory has one.
+func New(mirror stage.Mirror, tool provider.Tool, read func(dir string) (*tfversions.Record, error)) *Reader {
+	r := &Reader{mirror: mirror, tool: tool}
+	r.read = onceEach(func(dir string) (*tfversions.Record, error) {
+		if read == nil || dir == "" {
+			return nil, nil
+		}
+		return read(dir)
+	})
+	r.former = sync.OnceValues(r.indexFormer)
+	r.forecasts = onceEach(func(dir string) (Forecast, error) { return r.NextLock(dir) })
+	return r
+}
+
+// In returns the Reader of a checkout.
+func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
+	if checkout == "" {
+		return New(mirror, tool, nil)
+	}
+	files := tfversions.Checkout{Dir: checkout, Top: path.Dir(mirror.MirrorJSON), Tool: tool}
+	r := New(mirror, tool, files.Record)
+	r.checkout = files
+	return r
+}
+
+func onceEach[T any](compute func(dir string) (T, error)) func(dir string) (T, error) {
+	var results sync.Map
+	return func(dir string) (T, error) {
+		result, _ := results.LoadOrStore(dir, sync.OnceValues(func() (T, error) { return compute(dir) }))
+		return result.(func() (T, error))()
+	}
+}
+
+// Check returns why the file of a directory cannot be used, such as a merge conflict.
+func (r *Reader) Check(dir string) error {
+	_, err := r.read(dir)
+	return err
+}
+
+// Of returns the record of a directory, or nil. Only a former providers.json needs to be told the requirements in question.
+func (r *Reader) Of(dir string, needs ...former.Need) (*tfversions.Record, error) {
+	record, err := r.read(dir)
+	if record != nil && !r.isIgnored(dir, record) || err != nil {
+		return record, err
+	}
+	if !r.IsFormer() || !filepath.IsLocal(dir) {
+		return nil, nil
+	}
+	index, err := r.former()
+	if err != nil {
+		return nil, err
+	}
+	return index.Record(dir, needs...), nil
+}
+
+// isIgnored is true for a file that locking does not maintain, as in an excluded directory. Asking is slow, so such a file counts for as
+// long as the mirror has all of its packages.
+func (r *Reader) isIgnored(dir string, record *tfversions.Record) bool {
+	isLacking := func(b tfversions.Block) bool { return b.IsCurrent() && !r.hasEntry(b) }
+	return r.canAsk(dir) && slices.ContainsFunc(record.Parts(), isLacking) && !r.IsCovered(dir)
+}
+
+// hasEntry reports whether the mirror has the version of a block, even if its package is refused or unavailable.
+func (r *Reader) hasEntry(b tfversions.Block) bool {
+	if b.Kind == fact.OfProvider {
+		return slices.ContainsFunc(r.mirror.Selected, func(s stage.Selection) bool { return s.Source == b.Source && s.Version == b.Version })
+	}
+	return r.packageOf(b.Source, b.Version) != nil
+}
+
+// packageOf returns that of a module's block, or nil. The commit of a Git ref has either the ref's own name or one with a locked_commit.
+func (r *Reader) packageOf(source, version string) *stage.RemoteModule {
+	for i, pkg := range r.mirror.Modules {
+		isCommit := pkg.Version == "" && version != "" && pkg.Package.Commit == version
+		if pkg.Source == source && pkg.Version == version || isCommit && module.WithoutCommit(pkg.Source) == source {
+			return &r.mirror.Modules[i]
+		}
+	}
+	return nil
+}
+
+// IsFormer reports whether an earlier release has written providers.json.
+func (r *Reader) IsFormer() bool { return len(r.mirror.Former) > 0 }
+
+func (r *Reader) indexFormer() (*former.Index, error) {
+	file, err := mirrorjson.Parse(r.mirror.Former)
+	if err != nil {
+		return nil, err
+	}
+	lock := former.Lock{Items: file.Items, Dir: path.Dir(r.mirror.MirrorJSON), Tool: r.tool}
+	for _, s := range r.mirror.Selected {
+		lock.Entries = append(lock.Entries, s.Entry())
+	}
+	for _, pkg := range r.mirror.Modules {
+		for _, constraint := range pkg.Constraints {
+			required := pin.Requirement{Kind: pin.Module, Source: pkg.Source, Constraint: constraint}
+			lock.Entries = append(lock.Entries, pin.Entry{Requirement: required, Version: pkg.Version})
+		}
+	}
+	lock.Commit = func(branch string) string {
+		if pkg := r.packageOf(branch, ""); pkg != nil {
+			return pkg.Package.Commit
+		}
+		return ""
+	}
+	return former.NewIndex(lock), nil
+}

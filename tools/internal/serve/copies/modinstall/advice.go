@@ -1,0 +1,97 @@
+package modinstall
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/checkout/selection"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// HowToLockList follows the advice to add to a hand-written list in MODULE.bazel.
+func HowToLockList() string {
+	return "To verify the addition and update the lock file, run: " + hub.LockCommand()
+}
+
+// Warning returns one about a version that the lock has not decided, or that the directory may not expect, or "".
+func (l *Locked) Warning(f selection.Factors, c selection.Choice) string {
+	name := pin.Short(f.Required.Source, l.tool)
+	isOpen := f.LacksBlock && (c.Reason == selection.Unrecorded || c.Reason == selection.Retained)
+	isLockable := l.place.Name != "" && (len(f.Allowed()) > 1 || !l.Records.IsFormer()) // a former providers.json need not name every user
+	switch fresh, departs := f.Departure(c); {
+	case isOpen && isLockable:
+		return describeGuess(name, c.Version, f) + ".\n" + records.HowToRecord()
+	case f.OverrulesFile() && !f.IsUpgrade:
+		return fmt.Sprintf("%s has %s %s, and Git cannot tell whether that file is committed. So this directory gets %s, from %s",
+			stage.LockFile, name, f.Present, c.Version, tfversions.FileName)
+	case departs:
+		return fmt.Sprintf("this directory keeps %s %s, but a new checkout would get %s. To use that version, run: %s init -upgrade",
+			name, c.Version, fresh, l.tool)
+	case f.IsGuess(c):
+		return describeGuess(name, c.Version, f)
+	}
+	return ""
+}
+
+func describeGuess(name, version string, factors selection.Factors) string {
+	return fmt.Sprintf("no version of %s is locked for this directory, so it gets %s. The mirror has %s",
+		name, version, strings.Join(factors.Allowed(), ", "))
+}
+
+// ErrUnverified stops a command that would download or run a module for which the lock does not vouch.
+var ErrUnverified = errors.New("with_mirror --locked refuses modules that are not locked")
+
+var (
+	errOutside  = errors.New("the directory is outside the checkout, so the downloaded copy is kept")
+	errDownload = errors.New("this command keeps the downloaded copy, which init would replace")
+)
+
+func (l *Locked) refusal(calls []unlockedCall) error {
+	return fmt.Errorf("%w%s\nIf a source cannot be locked, omit --locked to run that module unverified",
+		ErrUnverified, l.unlockedWarning("", calls))
+}
+
+// unlockedCall is a call that is left to the tool. It has either the line that would lock it, or why none can.
+type unlockedCall struct {
+	call config.Call
+	tag  string
+	why  error
+}
+
+func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
+	lines := []string{lead + ":"}
+	var tags []string
+	for _, u := range calls {
+		line := fmt.Sprintf("    %s:%d: %s", u.call.File, u.call.Line, u.call.Address)
+		if u.why != nil {
+			reason, _, _ := strings.Cut(u.why.Error(), "\n")
+			if u.why != errOutside && u.why != errDownload && !errors.Is(u.why, module.ErrOldTerraform) {
+				line += " cannot be locked"
+			}
+			line += ": " + reason
+		} else if tag := "    " + u.tag; !slices.Contains(tags, tag) {
+			tags = append(tags, tag)
+		}
+		lines = append(lines, printable.Line(line))
+	}
+	switch {
+	case len(tags) == 0:
+		return strings.Join(lines, "\n")
+	case l.mirror.MirrorJSON == "":
+		lines = slices.Concat(lines, []string{"To lock them, add to MODULE.bazel:"}, tags, []string{HowToLockList()})
+	default:
+		lines = append(lines, "To lock them, run: "+hub.LockCommand(),
+			"If that command does not find a module call, as in a generated file, add to MODULE.bazel:")
+		lines = append(lines, tags...)
+	}
+	return strings.Join(append(lines, records.AfterLocking()), "\n")
+}

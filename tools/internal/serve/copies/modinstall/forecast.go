@@ -1,0 +1,75 @@
+package modinstall
+
+import (
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Forecast tells which packages a walk is going to unpack. The walk learns of a nested call only from the files of its caller, but the
+// facts have those calls too. They decide only what is fetched early, and never what is installed.
+type Forecast struct {
+	Modules []stage.RemoteModule // grows while a configuration is read with Options
+
+	dir       *directory
+	facts     fact.Facts
+	isUpgrade bool
+}
+
+// Forecast returns an empty forecast for a command.
+func (l *Locked) Forecast(c Command, facts fact.Facts) *Forecast {
+	upgrade, _ := c.upgrade()
+	return &Forecast{dir: openDirectory(l, c.DataDir), facts: facts, isUpgrade: upgrade != ""}
+}
+
+// Options returns those that read the configuration as it will be, from the facts in place of installed modules.
+func (f *Forecast) Options(o config.Options) config.Options {
+	o.Tests = o.Tests && o.TestDir == "" // a RemoteCall does not say that it is in such a test, which has its own versions
+	o.Remote = f.visit
+	o.Install = func(call config.Call) (config.Record, bool) {
+		record, target := f.dir.linkOf(call)
+		record.Dir = fsutil.Relative(f.dir.root, call.Source)
+		return record, target != ""
+	}
+	return o
+}
+
+func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
+	l := f.dir.locked
+	call := config.Call{Site: remote.Site, Source: remote.Source, Version: remote.Version}
+	if !remote.IsNested { // a nested call has the address of the block that leads to it
+		call.Address = remote.Address
+		call.Key = strings.ReplaceAll(strings.TrimPrefix(remote.Address, "module."), ".module.", ".")
+	}
+	source, err := module.ParseSource(call.Source, l.tool)
+	if err != nil || remote.HasUnknownVersion {
+		return nil
+	}
+	chosen, err := l.choose(call, source, f.dir.versionOf(call.Key, source), f.isUpgrade)
+	if err != nil {
+		return nil
+	}
+	if !f.dir.hasCopyOf(chosen.pkg.Package) {
+		f.Modules = append(f.Modules, *chosen.pkg)
+	}
+	name := strings.TrimSuffix(chosen.pkg.Source+"/"+chosen.pkg.Version, "/")
+	calls, isKnown, err := f.facts.ModuleCalls(name, source.Subdir, l.tool)
+	if !isKnown || err != nil {
+		return nil
+	}
+	return &config.Remote{Source: source.Short(l.tool), Version: chosen.pkg.Version, Package: name, ModuleCalls: calls}
+}
+
+// hasCopyOf spares the fetch of a module whose copy has outlived Bazel's repository.
+func (d *directory) hasCopyOf(p fact.ModulePackage) bool {
+	for _, s := range d.stamps {
+		if s.Content == p.Content {
+			return true
+		}
+	}
+	return false
+}

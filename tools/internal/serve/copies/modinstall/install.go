@@ -1,0 +1,298 @@
+package modinstall
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Command is a command of the tool that is about to run.
+type Command struct {
+	DataDir string // TF_DATA_DIR
+	Line    tfcli.CommandLine
+	Inputs  config.Inputs // a source or a version may use variables
+
+	OnlyLocked  bool // a call that is not locked is an error
+	KeepsCopies bool // a copy that satisfies its call stays, because a saved plan may need it
+}
+
+// installsModules is false for -from-module, whose configuration does not exist yet.
+func (c Command) installsModules() bool {
+	isInstaller := c.Line.Command == "init" || c.Line.Command == "get"
+	return isInstaller && !c.Line.Disabled("get") && c.Line.Value("from-module") == ""
+}
+
+// upgrade returns the flag that asks for new copies of all modules, and the one that keeps the tool from downloading them.
+func (c Command) upgrade() (name string, off tfcli.Flag) {
+	switch {
+	case c.Line.Command == "init" && c.Line.Enabled("upgrade"):
+		return "-upgrade", tfcli.Option("get", "false")
+	case c.Line.Command == "get" && c.Line.Enabled("update"):
+		return "-update", tfcli.Option("update", "false")
+	}
+	return "", tfcli.Flag{}
+}
+
+// Result says how to run the tool afterwards, and what to tell the user.
+type Result struct {
+	Flags     []tfcli.Flag // to append to its arguments
+	Changes   []string     // a line for each copy that has been replaced
+	Installed []string     // the packages of the other copies that have been written, each once and with its version
+	Warnings  []string
+
+	HasUnlocked bool // a call is not locked, so the tool downloads its module
+
+	Calls []records.Call // all remote ones
+}
+
+// Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
+// not run, since it would download what has been refused.
+func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
+	if from := c.Line.Value("from-module"); from != "" && l.needsDownload(from) {
+		if !c.OnlyLocked {
+			warning := fmt.Sprintf("with -from-module, %s downloads modules itself, unverified, even locked ones", l.tool)
+			return Result{Warnings: []string{warning}}, nil
+		}
+		return Result{}, fmt.Errorf("%w, such as those that -from-module downloads. To download them unverified, omit --locked", ErrUnverified)
+	}
+	if !c.installsModules() {
+		return Result{}, nil
+	}
+	upgrade, noDownloads := c.upgrade()
+	w := walk{locked: l, isUpgrade: upgrade != "", keepsCopies: c.KeepsCopies}
+	result, err := w.run(ctx, c)
+	result.HasUnlocked = len(w.unlocked) > 0
+	switch {
+	case err != nil:
+	case len(w.unlocked) > 0 && c.OnlyLocked:
+		err = l.refusal(w.unlocked)
+	case len(w.unlocked) > 0 && w.isUpgrade: // the tool replaces all copies, or none
+		lead := fmt.Sprintf("with %s, %s downloads all modules itself, unverified, because these are not locked", upgrade, l.tool)
+		result.Warnings = append(result.Warnings, l.unlockedWarning(lead, w.unlocked))
+		err = w.dir.forgetStamps()
+	case len(w.unlocked) > 0:
+		lead := fmt.Sprintf("%s installs these modules itself, unverified, because they are not locked", l.tool)
+		result.Warnings = append(result.Warnings, l.unlockedWarning(lead, w.unlocked))
+	case w.isUpgrade && len(w.served) > 0:
+		result.Flags = []tfcli.Flag{noDownloads}
+	}
+	return result, err
+}
+
+// needsDownload reports whether the source of -from-module is remote, or calls a remote module.
+func (l *Locked) needsDownload(from string) (isRemote bool) {
+	dir := fsutil.Absolute(l.place.Dir, from)
+	if !fsutil.Exists(dir) {
+		return true
+	}
+	config.Follow(dir, config.Options{Tool: l.tool, Install: func(config.Call) (config.Record, bool) {
+		isRemote = true
+		return config.Record{}, false
+	}})
+	return isRemote
+}
+
+// Refresh is Install before another command, for a directory that a Watch has found outdated. It also records new local calls.
+func (l *Locked) Refresh(ctx context.Context, c Command) (Result, error) {
+	w := walk{locked: l, isRefresh: true}
+	return w.run(ctx, c)
+}
+
+// walk collects what happens to the remote calls of one directory.
+type walk struct {
+	locked      *Locked
+	isUpgrade   bool
+	isRefresh   bool
+	keepsCopies bool
+	plan        *planmark.Plan // set for FollowPlan
+	target      *TargetRun     // set for InstallForTarget
+
+	// follow reads the configuration, and calls install for each remote call.
+	follow func(install func(config.Call) (config.Record, bool)) []config.Record
+
+	dir      *directory
+	outcomes map[config.Call]outcome // so that each call is served in only one pass
+	pass
+}
+
+// pass is what one reading of the configuration has found.
+type pass struct {
+	batch    batch
+	served   []config.Record
+	calls    []records.Call
+	unlocked []unlockedCall
+	failures []error
+}
+
+// errQueued says that a call is in the batch of this pass, so its module cannot be read yet.
+var errQueued = errors.New("the copy is about to be replaced")
+
+func (w *walk) run(ctx context.Context, c Command) (Result, error) {
+	root := w.locked.place.Dir
+	if w.target == nil { // which has a lease
+		w.follow = func(install func(config.Call) (config.Record, bool)) []config.Record {
+			return w.locked.follow(c, install)
+		}
+		if release, err := fsutil.Lock(ctx, root, func() {}); err == nil { // the tool also works where files cannot be locked
+			defer release()
+		}
+	}
+	takeTurn, endTurn := turnAt(ctx, fsutil.Absolute(root, modulesDir(c.DataDir)))
+	defer endTurn()
+	takeTurn()
+	if err := ctx.Err(); err != nil {
+		return Result{}, err
+	}
+	w.dir = openDirectory(w.locked, c.DataDir)
+	w.dir.takeTurn = takeTurn
+	w.dir.removeScratch()
+	records := w.serveAll(ctx)
+	if !w.isRefresh && w.target == nil {
+		w.failures = append(w.failures, w.checkDownloads())
+	}
+	if len(w.served) > 0 || w.isRefresh {
+		w.failures = append(w.failures, w.dir.save(records))
+	}
+	result := Result{Changes: w.dir.changes, Installed: w.dir.installed, Warnings: w.dir.warnings, Calls: w.calls}
+	return result, errors.Join(w.failures...)
+}
+
+// turnAt excludes a command in a container, which has another path and cache. take locks the directory of the copies once it exists, and
+// is called again by a first init that creates it. The root itself cannot serve: a script may run `flock . terraform init`.
+func turnAt(ctx context.Context, modules string) (take, end func()) {
+	var release func()
+	take = func() {
+		if release == nil && fsutil.Exists(modules) {
+			release, _ = fsutil.LockDir(ctx, modules, func() {}) // the tool also works where files cannot be locked
+		}
+	}
+	return take, func() {
+		if release != nil {
+			release()
+		}
+	}
+}
+
+// serveAll returns the records of all calls. A pass stops at the copies that need replacing, and replaces them together. The next pass
+// then finds the calls in those copies, and the last one sees the whole configuration.
+func (w *walk) serveAll(ctx context.Context) []config.Record {
+	w.outcomes = map[config.Call]outcome{}
+	for {
+		w.pass = pass{batch: batch{unpacked: map[fact.ModulePackage]inplace.Package{}, failed: map[fact.ModulePackage]error{}}}
+		records := w.follow(func(call config.Call) (config.Record, bool) { return w.visit(ctx, call) })
+		maps.Copy(w.outcomes, w.dir.replaceAll(w.batch))
+		w.dir.removeScratch()
+		if len(w.batch.replacements) == 0 {
+			return records
+		}
+	}
+}
+
+// follow calls install for each remote call of the directory, as init would.
+func (l *Locked) follow(c Command, install func(config.Call) (config.Record, bool)) []config.Record {
+	return config.Follow(l.place.Dir, config.Options{
+		Tool: l.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: install,
+	})
+}
+
+// parseCall returns the source of a call, or why the call is left to the tool.
+func (l *Locked) parseCall(call config.Call, served []config.Record) (module.Source, error) {
+	source, err := stage.ParseCall(call, l.tool, served)
+	if err == nil && l.ComparesText {
+		err = source.CheckText(call.Source, call.UncleanPath)
+	}
+	return source, err
+}
+
+func (w *walk) visit(ctx context.Context, call config.Call) (config.Record, bool) {
+	if w.plan != nil {
+		return w.visitForPlan(ctx, call)
+	}
+	if record, target := w.dir.linkOf(call); target != "" {
+		err := w.dir.link(call.Key, target)
+		w.served = append(w.served, record)
+		w.failures = append(w.failures, err)
+		return record, err == nil
+	}
+	if record, isLeft := w.leftToApply(call); isLeft {
+		w.served = append(w.served, record)
+		return record, true
+	}
+	source, err := w.locked.parseCall(call, w.served)
+	if w.locked.place.IsOutside && w.dir.isDownload(call.Key) {
+		err = errOutside
+	}
+	if err != nil {
+		w.unlocked = append(w.unlocked, unlockedCall{call: call, why: err})
+		return config.Record{}, false
+	}
+	w.calls = append(w.calls, w.locked.callOf(call, source))
+	record, err := w.serveOnce(ctx, call, source)
+	switch {
+	case errors.Is(err, errQueued):
+	case errors.Is(err, errNotLocked):
+		w.unlocked = append(w.unlocked, unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)})
+	case errors.Is(err, ErrPinConflict) && w.isRefresh: // the copy may be right for one of the roots
+	case err != nil:
+		w.failures = append(w.failures, atCall(call, err))
+	default:
+		w.served = append(w.served, record)
+	}
+	return record, err == nil
+}
+
+func atCall(call config.Call, err error) error {
+	return fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err)
+}
+
+func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.Source) (config.Record, error) {
+	o, isKnown := w.outcomes[call]
+	if !isKnown {
+		o.record, o.err = w.serve(ctx, call, source)
+		w.outcomes[call] = o
+	}
+	return o.record, o.err
+}
+
+func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.Record, error) {
+	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
+	if err != nil && w.keepsCopies && w.locked.Check() != nil && w.dir.satisfies(call, source) {
+		return w.dir.old[call.Key], nil
+	}
+	if err != nil {
+		return config.Record{}, err
+	}
+	w.listExecutable(call.Key, chosen.pkg)
+	if w.target != nil || w.keepsCopies { // which keep a copy without comparing all of its files
+		w.dir.restoreExecutable(call.Key, w.dir.stamps[call.Key].Executable)
+	}
+	if w.target != nil {
+		return w.serveTarget(ctx, call, source, chosen.pkg)
+	}
+	if w.keepsCopies && w.dir.satisfies(call, source) {
+		return w.dir.old[call.Key], nil
+	}
+	if chosen.warning != "" {
+		w.dir.warn("%s", chosen.warning)
+	}
+	record := config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
+	if w.isRefresh && w.dir.isCurrent(record, chosen.pkg) {
+		return w.dir.old[call.Key], nil
+	}
+	if w.dir.isServed(record, chosen.pkg) && w.dir.keeps(call.Key, w.isUpgrade) {
+		return w.dir.old[call.Key], nil
+	}
+	return record, cmp.Or(w.dir.enqueue(ctx, &w.batch, call, record, chosen.pkg, source.Subdir), errQueued)
+}

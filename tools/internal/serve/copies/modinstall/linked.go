@@ -1,0 +1,88 @@
+package modinstall
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// A call with an absolute path in the checkout is local. Terragrunt generates one from get_repo_root(). The tools install it as a link,
+// and would then download the modules that it calls, so the link is served too.
+
+// linkOf returns the record of such a call, and the target of its link. The target is empty for any other call.
+func (d *directory) linkOf(call config.Call) (record config.Record, target string) {
+	if d.locked.ComparesText { // it would replace the link, and download the modules below it
+		return record, ""
+	}
+	place := d.locked.place
+	if !path.IsAbs(call.Source) || place.Checkout == "" || strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
+		return record, ""
+	}
+	if real := fsutil.RealPath(call.Source); !fsutil.IsWithin(place.Checkout, real) || !fsutil.Exists(real) {
+		return record, ""
+	}
+	target, subdir, _ := strings.Cut(call.Source, "//")
+	record = config.Record{Key: call.Key, Source: "file://" + target, Dir: filepath.ToSlash(filepath.Join(d.spelled, call.Key, subdir))}
+	if subdir != "" {
+		record.Source += "//" + path.Clean(subdir)
+	}
+	return record, target
+}
+
+func (d *directory) linkTarget(key string) string {
+	target, _ := os.Readlink(d.packageDir(key)) // a copy has none
+	return target
+}
+
+// link replaces whatever a call has had.
+func (d *directory) link(key, target string) error {
+	if d.linkTarget(key) == target {
+		return nil
+	}
+	if err := d.checkUnused(key); err != nil {
+		return err
+	}
+	if err := d.removeCopy(key); err != nil {
+		return err
+	}
+	delete(d.stamps, key)
+	if err := os.MkdirAll(d.path, 0o755); err != nil {
+		return err
+	}
+	return os.Symlink(target, d.packageDir(key))
+}
+
+// unlink makes way for a copy, if a call has a link. The files behind it are the user's.
+func (d *directory) unlink(key string) error {
+	if d.linkTarget(key) == "" {
+		return nil
+	}
+	if err := d.checkUnused(key); err != nil {
+		return err
+	}
+	return os.Remove(d.packageDir(key))
+}
+
+// removeCopy sets a copy aside unless its stamp lists all of its files, since the module may have written a key there.
+func (d *directory) removeCopy(key string) error {
+	files := inplace.Copy{Dir: d.packageDir(key), IsConfiguration: func(string) bool { return true }}
+	if d.linkTarget(key) != "" {
+		return os.Remove(files.Dir)
+	}
+	difference := files.Compare(d.stamps[key].Files)
+	others := slices.Concat(difference.Edited, difference.Extra)
+	if len(others) == 0 {
+		return os.RemoveAll(files.Dir)
+	}
+	aside, err := files.SetAside(d.asideDir(key))
+	if err == nil {
+		d.warn("%s is now a link. Its former files, such as %s, are in %s", d.show(files.Dir), others[0], d.show(aside))
+	}
+	return err
+}

@@ -1,0 +1,53 @@
+package modinstall
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// BeginDownloads comes before an init or get in which the tool downloads modules itself. finish records the files of the new copies, so
+// that an edit can be told from them when their calls are locked.
+func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish func()) {
+	before, stats := openDirectory(l, dataDir), map[string]string{}
+	for key := range before.old {
+		for _, file := range entriesOf(before.packageDir(key)) {
+			stats[file] = digest.Stat(file)
+		}
+	}
+	// The tool deletes a copy before it downloads another. One that has stayed may have a key of the module's by now.
+	isOld := func(file string) bool { return stats[file] != "" && stats[file] == digest.Stat(file) }
+	return func() {
+		takeTurn, endTurn := turnAt(ctx, before.path)
+		defer endTurn()
+		takeTurn()
+		d, isChanged := openDirectory(l, dataDir), false
+		for key := range d.old {
+			dir := d.packageDir(key)
+			info, err := os.Lstat(dir)
+			if isCopy := key != "" && err == nil && info.IsDir() && fsutil.IsWithin(d.path, dir); !isCopy {
+				continue
+			}
+			if d.isDownload(key) && !slices.ContainsFunc(entriesOf(dir), isOld) {
+				d.stamps[key] = stamp{Files: inplace.Fingerprint(dir)}
+				isChanged = true
+			}
+		}
+		if isChanged && ctx.Err() == nil {
+			_ = d.writeStamps() // without the record, all files of a download are set aside
+		}
+	}
+}
+
+func entriesOf(dir string) (files []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		files = append(files, filepath.Join(dir, entry.Name()))
+	}
+	return files
+}

@@ -1,0 +1,190 @@
+package modinstall
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// ErrPlanOutdated stops `apply FILE`, which would run the scripts and data files of another package than the plan was made with.
+var ErrPlanOutdated = errors.New("a module has changed since the plan was saved")
+
+// BeginPlan comes before a plan, since another command may replace a copy meanwhile. finish returns the packages for the plan's mark.
+// It is nil if no copy has been served. c tells which copies the plan uses, since there are others for tests and removed calls.
+func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func() map[string]planmark.Package) {
+	d := openDirectory(l, dataDir)
+	if maps.DeleteFunc(d.stamps, func(_ string, s stamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
+		return nil
+	}
+	return func() map[string]planmark.Package {
+		packages := map[string]planmark.Package{}
+		for key, s := range d.stamps {
+			packages[key] = planmark.Package{Name: s.revision(), Content: s.Content, Rewritten: d.copyOf(key).Rewritten(s.Files)}
+		}
+		for _, r := range c.Planned {
+			if pkg, isServed := packages[r.Key]; isServed {
+				pkg.Version, pkg.Dir = r.Version, filepath.ToSlash(filepath.Join(d.spelled, r.Key))
+				packages[r.Key] = pkg
+			}
+		}
+		return packages
+	}
+}
+
+// FollowPlan is Refresh before `apply FILE`. It replaces only those copies that differ from the plan's packages, and only if the lock has
+// these packages, as on a runner that has last applied an earlier commit. CheckPlan refuses any others.
+func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) (result Result, err error) {
+	d := openDirectory(l, c.DataDir)
+	if slices.ContainsFunc(d.keysOf(plan), func(key string) bool { return d.needsPackageOf(plan, key) }) {
+		w := walk{locked: l, isRefresh: true, plan: &plan}
+		if result, err = w.run(ctx, c); err != nil {
+			return result, err
+		}
+		d = w.dir
+	}
+	reported := len(d.warnings)
+	for _, key := range d.keysOf(plan) { // a job may apply the artifact of another without init
+		d.restoreExecutable(key, d.stamps[key].Executable)
+	}
+	result.Warnings = slices.Concat(result.Warnings, d.warnings[reported:])
+	return result, d.putBack(plan)
+}
+
+// visitForPlan is visit for FollowPlan. Whatever the lock has for the other calls does not concern the plan.
+func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.Record, bool) {
+	if o, isKnown := w.outcomes[call]; isKnown {
+		w.failures = append(w.failures, o.err)
+		return o.record, o.err == nil
+	}
+	old, isInstalled := w.dir.old[call.Key]
+	source, err := w.locked.parseCall(call, nil)
+	if _, isOfPlan := w.plan.Records[call.Key]; err != nil || !isOfPlan || !w.dir.needsPackageOf(*w.plan, call.Key) {
+		return old, isInstalled
+	}
+	chosen, err := w.locked.choose(call, source, w.plan.Records[call.Key].Version, false)
+	if err != nil {
+		return old, isInstalled
+	}
+	record := config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
+	if !w.dir.isPlanned(*w.plan, call.Key, record, chosen.pkg.Package.Content) {
+		return old, isInstalled
+	}
+	w.outcomes[call] = outcome{err: w.dir.enqueue(ctx, &w.batch, call, record, chosen.pkg, source.Subdir)} // until the batch has run
+	w.failures = append(w.failures, w.outcomes[call].err)
+	return record, false
+}
+
+// CheckPlan returns ErrPlanOutdated if a copy has another package than a plan was made with. A missing copy is left to the tool, which
+// needs none for a module without scripts and data files. It may also return planmark.ErrFilesMissing.
+func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
+	if len(plan.Records) == 0 {
+		return nil
+	}
+	d := openDirectory(l, dataDir)
+	var changes []string
+	for _, key := range d.keysOf(plan) {
+		if s := d.stamps[key]; fsutil.Exists(d.packageDir(key)) && !d.isPlanned(plan, key, d.old[key], s.Content) {
+			planned, found := plan.Modules[key].Name, s.revision()
+			if planned == "" || s.Content == "" && plan.Records[key].Source != "" {
+				planned, found = releaseOf(plan.Records[key]), releaseOf(d.old[key])
+			}
+			if s.Content == "" {
+				found += " (unverified)"
+			}
+			changes = append(changes, printable.Line(fmt.Sprintf("    %s: %s → %s", d.show(d.packageDir(key)), planned, found)))
+		}
+	}
+	if len(changes) == 0 {
+		return d.checkRewritten(plan)
+	}
+	return fmt.Errorf("%w, so its scripts and data files may differ. Nothing was applied:\n%s\n%s",
+		ErrPlanOutdated, strings.Join(changes, "\n"), planmark.Advice)
+}
+
+func releaseOf(r config.Record) string {
+	return cmp.Or(r.Version, module.Shown(r.Source), "incomplete")
+}
+
+// keysOf returns the calls whose files a plan takes from this directory. It names their paths, so it may use another TF_DATA_DIR.
+func (d *directory) keysOf(plan planmark.Plan) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(plan.Records)), func(key string) bool {
+		return !fsutil.IsWithin(d.packageDir(key), fsutil.Absolute(d.root, plan.Records[key].Dir))
+	})
+}
+
+// isPlanned reports whether a package will do for a call of a plan. Its content is empty if the tool has downloaded it.
+func (d *directory) isPlanned(plan planmark.Plan, key string, found config.Record, content string) bool {
+	planned, marked := plan.Records[key], plan.Modules[key].Content
+	switch {
+	case marked != "" && content != "":
+		return marked == content
+	case found.Source == "", normalized(found.Version) != normalized(planned.Version):
+		return false
+	case marked != "" && found.Version == "": // a download of the same ref may have any commit
+		return false
+	}
+	a, errPlanned := module.ParseSource(planned.Source, d.locked.tool)
+	b, errFound := module.ParseSource(found.Source, d.locked.tool)
+	return errPlanned != nil && errFound != nil || a.Package == b.Package // each job may put another token into a source
+}
+
+// normalized spells a version as a plan does.
+func normalized(text string) string {
+	if v, err := version.NewVersion(text); err == nil {
+		return v.String()
+	}
+	return text
+}
+
+// needsPackageOf reports whether a copy is not known to have the plan's package.
+func (d *directory) needsPackageOf(plan planmark.Plan, key string) bool {
+	content := d.stamps[key].Content
+	isUnverified := content == "" && plan.Modules[key].Content != ""
+	return isUnverified || !fsutil.Exists(d.packageDir(key)) || !d.isPlanned(plan, key, d.old[key], content)
+}
+
+// putBack restores what a plan has packed over a file of its package, if a visit to another branch has set that aside.
+func (d *directory) putBack(plan planmark.Plan) error {
+	for _, key := range d.keysOf(plan) {
+		marked, files := plan.Modules[key], d.copyOf(key)
+		if len(marked.Rewritten) == 0 || marked.Content != d.stamps[key].Content {
+			continue
+		}
+		if found := files.FindSetAside(d.stamps[key].Files, marked.Rewritten, d.asideDir(key)); len(found) > 0 {
+			if err := d.checkUnused(key); err != nil {
+				return err
+			}
+			if err := files.PutBack(found); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkRewritten comes after putBack.
+func (d *directory) checkRewritten(plan planmark.Plan) error {
+	var missing []error
+	for _, key := range d.keysOf(plan) {
+		switch marked, s := plan.Modules[key], d.stamps[key]; marked.Content {
+		case "": // the plan does not say what it has rewritten, but we must not have undone that, whichever resource reads it
+			missing = append(missing, plan.CheckRewritten("", d.packageDir(key), d.restoredSince(plan.Saved, key)))
+		case s.Content:
+			missing = append(missing, plan.CheckRewritten(key, d.packageDir(key), d.copyOf(key).Rewritten(marked.Rewritten)))
+		}
+	}
+	return errors.Join(missing...)
+}

@@ -1,0 +1,115 @@
+package modinstall
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func (d *directory) recordsFile() string {
+	return filepath.Join(d.path, filepath.Base(stage.ModulesFile))
+}
+
+// save writes the stamps, and the records of the calls that were followed. Like the tool, it keeps the records of other calls, unless
+// a module above them has been replaced.
+func (d *directory) save(followed []config.Record) error {
+	all := maps.Clone(d.old)
+	for _, r := range d.asToolRecords(followed) {
+		if old := d.old[r.Key]; old.Source != r.Source || old.Version != r.Version {
+			maps.DeleteFunc(all, func(key string, _ config.Record) bool { return strings.HasPrefix(key, r.Key+".") })
+		}
+		all[r.Key] = r
+	}
+	if maps.Equal(all, d.old) {
+		_ = d.writeStamps() // only the times of files can be new, and a read-only directory must keep working
+		return nil
+	}
+	if err := d.writeStamps(); err != nil {
+		return err
+	}
+	return d.writeRecords(all)
+}
+
+func (d *directory) writeRecords(byKey map[string]config.Record) error {
+	called := slices.DeleteFunc(slices.Collect(maps.Values(byKey)), func(r config.Record) bool { return r.Key == "" })
+	return fsutil.Write(d.recordsFile(), stage.FormatRecords(called), 0o644)
+}
+
+// asToolRecords returns the records of a configuration with the Dir and the Source that the tool gives each local call.
+func (d *directory) asToolRecords(followed []config.Record) []config.Record {
+	all := slices.Clone(followed)
+	for i, r := range all {
+		if config.IsLocal(r.Source) {
+			parent := parentDir(r.Key, all[:i])
+			all[i].Dir = d.localDir(parent, r.Source)
+			all[i].Source = d.localSource(parent, all[i])
+		}
+	}
+	return all
+}
+
+// RewritesSources reports whether a release is known to resolve the links in a local source within a remote module. An unknown version
+// is empty.
+func RewritesSources(tool provider.Tool, version string) bool {
+	isIn := func(constraint string) bool {
+		return pin.Requirement{Kind: pin.Provider, Constraint: constraint}.Allows(version)
+	}
+	return tool == provider.OpenTofu && (isIn("~> 1.12.15") || isIn(">= 1.13.13"))
+}
+
+// localSource returns the Source of a local call, given its Dir. Where that is absolute, as behind an absolute TF_DATA_DIR, OpenTofu may
+// replace the source in an installed module with the way to Dir. With any other Source, plan fails, and init downloads the modules below
+// the call. What the tool has recorded stays, because its version is unknown under tf.local.
+func (d *directory) localSource(parent string, r config.Record) string {
+	isInInstalled := filepath.IsAbs(parent) == filepath.IsAbs(d.spelled) && fsutil.IsWithin(d.spelled, parent)
+	if d.locked.tool != provider.OpenTofu || !filepath.IsAbs(r.Dir) || !isInInstalled {
+		return r.Source
+	}
+	isRewritten := func(old config.Record) bool {
+		return old.Key == r.Key && old.Dir == r.Dir && old.Source != r.Source && config.IsLocal(old.Source)
+	}
+	if i := slices.IndexFunc(d.found, isRewritten); i >= 0 {
+		return d.found[i].Source
+	}
+	if !d.locked.RewritesSources {
+		return r.Source
+	}
+	return config.CleanLocal(fsutil.Relative(fsutil.Absolute(d.root, parent), r.Dir))
+}
+
+// parentDir returns the Dir of the module that has a call, given the records before it. The key of a test's call has dots of its own.
+func parentDir(key string, earlier []config.Record) string {
+	for _, r := range slices.Backward(earlier) {
+		if name, isBelow := strings.CutPrefix(key, r.Key+"."); isBelow && !strings.Contains(name, ".") {
+			return r.Dir
+		}
+	}
+	return "."
+}
+
+// localDir returns the Dir of a local module, which is its path.module. The tool resolves links, so the result is absolute if the
+// parent's is, or if a link has an absolute target.
+func (d *directory) localDir(parent, source string) string {
+	dir := filepath.Join(parent, source)
+	real := fsutil.RealPath(fsutil.Absolute(d.root, dir))
+	if filepath.IsAbs(dir) {
+		return filepath.ToSlash(real)
+	}
+	for part := dir; part != "."; part = filepath.Dir(part) {
+		if target, _ := os.Readlink(filepath.Join(d.root, part)); filepath.IsAbs(target) {
+			return filepath.ToSlash(real)
+		}
+	}
+	if real == filepath.Join(d.root, dir) {
+		return filepath.ToSlash(dir) // ../live/net stays so in live
+	}
+	return fsutil.Relative(d.root, real)
+}

@@ -1,0 +1,260 @@
+package modinstall
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// batch has the copies that are replaced together. A hundred calls may lead into one repository of modules, and each stamp lists all of
+// its files. So a batch unpacks and hashes each package once, and writes the stamps once.
+type batch struct {
+	unpacked     map[fact.ModulePackage]inplace.Package
+	failed       map[fact.ModulePackage]error // so that a silent server is awaited only once
+	replacements []replacement
+}
+
+// replacement is a call whose copy is about to get a package.
+type replacement struct {
+	call     config.Call
+	record   config.Record
+	pkg      fact.ModulePackage
+	name     string // of the package, for people
+	previous stamp  // without its files
+
+	// These are set only for a TargetRun.
+
+	keepsData bool // edited data files stay
+	omits     func(dir, name string) bool
+}
+
+// outcome is what serving a call has led to.
+type outcome struct {
+	record config.Record
+	err    error
+}
+
+// enqueue verifies the package of a call, and adds the call to a batch. It changes no copy.
+func (d *directory) enqueue(
+	ctx context.Context, b *batch, call config.Call, record config.Record, pkg *stage.RemoteModule, subdir string,
+) error {
+	fresh, err := d.unpackOnce(b, pkg)
+	if err != nil {
+		return err
+	}
+	if subdir, err = module.Folder(fresh.Dir, path.Join(pkg.Package.Subdir, subdir)); err != nil {
+		return err
+	}
+	record.Dir = filepath.ToSlash(filepath.Join(d.spelled, record.Key, fsutil.Relative(fresh.Dir, subdir)))
+	if err := d.unlink(record.Key); err != nil {
+		return err
+	}
+	found := d.withDownload(ctx, record, pkg)
+	if err := d.checkUnused(record.Key); err != nil && d.copyOf(record.Key).IsAlteredBy(found.Files, fresh) {
+		return err
+	}
+	if err := d.noteTrial(ctx, record.Key, pkg); err != nil {
+		return err
+	}
+	d.stamps[record.Key] = found
+	previous := stamp{
+		Source: d.old[record.Key].Source, Version: d.old[record.Key].Version, Commit: found.Commit, Content: found.Content,
+		SetAside: found.SetAside,
+	}
+	b.replacements = append(b.replacements, replacement{call: call, record: record, pkg: pkg.Package, name: d.nameOf(pkg), previous: previous})
+	return nil
+}
+
+// nameOf returns the source of a package without credentials, and its version or commit.
+func (d *directory) nameOf(pkg *stage.RemoteModule) string {
+	name := printable.Line(module.Shown(pin.Short(pkg.Source, d.locked.tool)))
+	switch {
+	case pkg.Version != "":
+		return name + " v" + pkg.Version
+	case pkg.Package.Commit != "":
+		return fmt.Sprintf("%s (%.12s)", name, pkg.Package.Commit)
+	}
+	return name
+}
+
+// replaceAll gives each call of a batch its package. The last call of a package takes the unpacked files, and the others copy them.
+func (d *directory) replaceAll(b batch) map[config.Call]outcome {
+	outcomes := map[config.Call]outcome{}
+	if err := d.unrecord(b); err != nil {
+		for _, r := range b.replacements {
+			outcomes[r.call] = outcome{err: err}
+		}
+		return outcomes
+	}
+	last := map[fact.ModulePackage]int{}
+	for i, r := range b.replacements {
+		last[r.pkg] = i
+	}
+	// All new copies are written before the first is moved into place. By then their files are old enough for refill to index them.
+	packages, failures := make([]inplace.Package, len(b.replacements)), make([]error, len(b.replacements))
+	for i, r := range b.replacements {
+		packages[i] = b.unpacked[r.pkg]
+		packages[i].IsShared = i < last[r.pkg]
+		if packages[i].IsShared && !fsutil.Exists(d.packageDir(r.record.Key)) {
+			packages[i], failures[i] = packages[i].Duplicate()
+		}
+	}
+	for i, r := range b.replacements {
+		if failures[i] == nil {
+			failures[i] = d.replace(r, packages[i])
+		}
+		outcomes[r.call] = outcome{record: r.record, err: failures[i]}
+	}
+	return outcomes
+}
+
+// unrecord comes before copies are changed, so that after a kill neither the tool nor the wrapper takes one for a whole package.
+func (d *directory) unrecord(b batch) error {
+	records := maps.Clone(d.old)
+	for _, r := range b.replacements {
+		delete(records, r.record.Key)
+	}
+	if len(records) < len(d.old) {
+		if err := d.writeRecords(records); err != nil {
+			return err
+		}
+		d.old = records
+	}
+	hasCopies := false
+	for _, r := range b.replacements {
+		if key := r.record.Key; fsutil.Exists(d.packageDir(key)) { // otherwise one rename creates it
+			d.stamps[key] = d.interimStamp(key, b.unpacked[r.pkg].Files)
+			hasCopies = true
+		}
+	}
+	if !hasCopies {
+		return nil
+	}
+	return d.writeStamps()
+}
+
+// interimStamp has the files of both packages, since the command after a kill may want either, or a third.
+func (d *directory) interimStamp(key string, fresh inplace.Files) stamp {
+	found := d.stamps[key]
+	s := stamp{Files: maps.Clone(fresh), Next: inplace.Files{}}
+	maps.Copy(s.Files, found.Files)
+	maps.Copy(s.Files, d.copyOf(key).Matching(found.Next)) // a killed command has already replaced these
+	for name, content := range fresh {
+		if s.Files[name] != content {
+			s.Next[name] = content
+		}
+	}
+	return s
+}
+
+// replace gives a call its package. The files that the module has written stay.
+func (d *directory) replace(r replacement, fresh inplace.Package) error {
+	key := r.record.Key
+	files, old := d.copyOf(key), maps.Clone(d.stamps[key].Files)
+	kept, omitted := d.exceptionsOf(r, fresh.Files)
+	files.IsOwn = func(name string) bool { return slices.Contains(kept, name) }
+	maps.DeleteFunc(old, func(name, _ string) bool { return files.IsOwn(name) })
+	result, err := files.Replace(old, fresh, d.asideDir(key))
+	if len(result.SetAside) > 0 {
+		d.warn("%s differed from the locked module in %s. Those files are now in %s",
+			d.show(files.Dir), printable.Few(result.SetAside), d.show(result.AsideDir))
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range omitted {
+		if err := os.Remove(filepath.Join(files.Dir, name)); err != nil {
+			return err
+		}
+	}
+	if len(kept) > 0 && r.previous.Content == "" { // they may have come with the tool's download, so nothing vouches for the copy
+		d.stamps[key] = stamp{Files: result.Files}
+		return nil
+	}
+	current := stamp{
+		Source: r.record.Source, Version: r.record.Version, Commit: r.pkg.Commit, Content: r.pkg.Content,
+		Files: result.Files, Executable: fresh.Executable, Clone: cloneOf(files.Dir), Stat: d.statOf(r.record),
+	}
+	if r.omits != nil && len(kept) == 0 {
+		current.Data = d.dataStatOf(key, result.Files, r.omits)
+	}
+	current.SetAside = d.withSetAside(r.previous, current, result)
+	d.stamps[key] = current
+	if hasMoved(r.previous, current, result) {
+		change := fmt.Sprintf("%s: %s → %s", r.call.Address, r.previous.revision(), current.revision())
+		d.changes = append(d.changes, change)
+	} else if !slices.Contains(d.installed, r.name) {
+		d.installed = append(d.installed, r.name)
+	}
+	return nil
+}
+
+// hasMoved reports whether a copy had another package before. Of the tool's own download, only the version or the files can tell.
+func hasMoved(previous, current stamp, result inplace.Result) bool {
+	switch {
+	case previous.Version != "" && previous.Version != current.Version:
+		return true
+	case previous.Content == "":
+		return len(result.SetAside) > 0 || result.HasDeleted
+	}
+	return previous.Content != current.Content || previous.Commit != "" && previous.Commit != current.Commit
+}
+
+// unpackOnce is unpack for a package that a batch may have already.
+func (d *directory) unpackOnce(b *batch, pkg *stage.RemoteModule) (inplace.Package, error) {
+	if fresh, isUnpacked := b.unpacked[pkg.Package]; isUnpacked || b.failed[pkg.Package] != nil {
+		return fresh, b.failed[pkg.Package]
+	}
+	fresh, err := d.unpack(*pkg)
+	if err != nil {
+		b.failed[pkg.Package] = err
+		return fresh, err
+	}
+	b.unpacked[pkg.Package] = fresh
+	return fresh, nil
+}
+
+// unpack verifies a package, and puts its files into a scratch directory beside the copies.
+func (d *directory) unpack(pkg stage.RemoteModule) (fresh inplace.Package, err error) {
+	if d.locked.Fetch != nil {
+		if pkg, err = d.locked.Fetch(pkg); err != nil {
+			return fresh, err
+		}
+	}
+	if err := os.MkdirAll(d.path, 0o755); err != nil {
+		return fresh, err
+	}
+	d.takeTurn()
+	scratch, err := os.MkdirTemp(d.path, scratchPrefix)
+	if err != nil {
+		return fresh, err
+	}
+	dir := filepath.Join(scratch, "files")
+	if err := module.Install(pkg.Archive, pkg.Package, dir); err != nil {
+		return fresh, err
+	}
+	return inplace.Unpacked(dir), nil
+}
+
+// removeScratch also removes what a killed command has left.
+func (d *directory) removeScratch() {
+	d.takeTurn()
+	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")
+	for _, name := range names {
+		_ = os.RemoveAll(filepath.Join(d.path, name))
+	}
+}

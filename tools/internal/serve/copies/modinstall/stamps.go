@@ -1,0 +1,73 @@
+package modinstall
+
+import (
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// storedStamp is a stamp as stampsFile has it.
+type storedStamp struct {
+	stamp
+
+	// Like is the key of an earlier stamp whose Files and Executable this one shares. A hundred calls may lead into one large package.
+	Like string `json:"like,omitempty"`
+}
+
+// parsedStamps spares parsing and encoding an unchanged stampsFile, which lists thousands of files, at each step of a command.
+type parsedStamps struct {
+	text   string
+	stored map[string]storedStamp // nil for a damaged file
+}
+
+// load returns the stamps that a file has now.
+func (p *parsedStamps) load(file string) map[string]storedStamp {
+	if text := fsutil.Load(file); text != p.text {
+		*p = parsedStamps{text: text}
+		if json.Unmarshal([]byte(text), &p.stored) != nil {
+			p.stored = nil
+		}
+	}
+	return p.stored
+}
+
+// readStamps finds none in a damaged file. Stamps share their maps and slices, so clone those before a change.
+func (d *directory) readStamps() {
+	d.stamps = map[string]stamp{}
+	stored := d.locked.stamps.load(filepath.Join(d.path, stampsFile))
+	for key, s := range stored {
+		if s.Like != "" {
+			s.Files, s.Executable = stored[s.Like].Files, stored[s.Like].Executable
+		}
+		d.stamps[key] = s.stamp
+	}
+	d.readTimes()
+}
+
+func (d *directory) writeStamps() error {
+	stamps, stored := d.writeTimes(), map[string]storedStamp{}
+	firstWith := map[string]string{} // keys, by content
+	for _, key := range slices.Sorted(maps.Keys(stamps)) {
+		s := storedStamp{stamp: stamps[key]}
+		if first, isKnown := firstWith[s.Content]; !isKnown {
+			firstWith[s.Content] = key
+		} else if s.Content != "" && s.hasFilesOf(stamps[first]) {
+			s.Like, s.Files, s.Executable = first, nil, nil
+		}
+		stored[key] = s
+	}
+	file := filepath.Join(d.path, stampsFile)
+	if reflect.DeepEqual(stored, d.locked.stamps.load(file)) {
+		return nil
+	}
+	return fsutil.SavePublicJSON(file, stored)
+}
+
+// hasFilesOf uses DeepEqual, which returns at once for a shared map, and tells a nil Executable from an empty one.
+func (s stamp) hasFilesOf(other stamp) bool {
+	return reflect.DeepEqual(s.Executable, other.Executable) && reflect.DeepEqual(s.Files, other.Files)
+}

@@ -1,0 +1,56 @@
+package modinstall
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+)
+
+// The Stat and Data of a stamp differ between checkouts. In a file, they would fail the second job's apply for a root that hashes every
+// file below it. So they are stored in the name of an empty directory, STAMP_STAT_DATA, which fileset() does not return.
+const timesDir = ".tfmirror-times"
+
+func (s stamp) timesID(key string) string { return digest.Of(key, s.Source, s.Version, s.Content) }
+
+// readTimes completes the stamps. An earlier release has written both values into the stamps' file.
+func (d *directory) readTimes() {
+	entries, _ := os.ReadDir(filepath.Join(d.path, timesDir))
+	times := map[string]string{}
+	for _, e := range entries {
+		id, rest, _ := strings.Cut(e.Name(), "_")
+		times[id] = rest
+	}
+	for key, s := range d.stamps {
+		if s.Stat == "" {
+			s.Stat, s.Data, _ = strings.Cut(times[s.timesID(key)], "_")
+			d.stamps[key] = s
+		}
+	}
+}
+
+// writeTimes returns the stamps without the values that it has stored. It ignores errors, since a copy without them is only hashed again.
+func (d *directory) writeTimes() map[string]stamp {
+	stamps, names := maps.Clone(d.stamps), map[string]bool{}
+	for key, s := range stamps {
+		if s.Stat != "" {
+			names[s.timesID(key)+"_"+s.Stat+"_"+s.Data] = true
+		}
+		s.Stat, s.Data = "", ""
+		stamps[key] = s
+	}
+	dir := filepath.Join(d.path, timesDir)
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if !names[e.Name()] {
+			_ = os.Remove(filepath.Join(dir, e.Name()))
+		}
+		delete(names, e.Name())
+	}
+	for name := range names {
+		_ = os.MkdirAll(filepath.Join(dir, name), 0o755)
+	}
+	return stamps
+}

@@ -1,0 +1,111 @@
+package modinstall
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+)
+
+// Watch finds out whether the installed modules are the locked ones while the configuration is read, so that a directory in which nothing
+// differs is read once. It hashes only that configuration, and writes nothing.
+type Watch struct {
+	locked     *Locked
+	dir        *directory
+	served     []config.Record
+	left       []string                // the keys of the calls that are left to the tool
+	unverified map[string]unlockedCall // by key
+	calls      []records.Call
+	isOutdated bool
+	unrecorded error // of a call whose version the next lock has yet to decide
+}
+
+// Watch returns a Watch for a value of TF_DATA_DIR.
+func (l *Locked) Watch(dataDir string) *Watch {
+	return &Watch{locked: l, dir: openDirectory(l, dataDir), unverified: map[string]unlockedCall{}}
+}
+
+// Installed is a config.Options.Install that returns what modules.json has.
+func (w *Watch) Installed(call config.Call) (config.Record, bool) {
+	if !w.isLeft(call.Key) {
+		w.check(call)
+	}
+	record, found := w.dir.old[call.Key]
+	return record, found
+}
+
+func (w *Watch) isLeft(key string) bool {
+	return slices.ContainsFunc(w.left, func(left string) bool { return strings.HasPrefix(key, left+".") })
+}
+
+func (w *Watch) check(call config.Call) {
+	if record, target := w.dir.linkOf(call); target != "" {
+		w.isOutdated = w.isOutdated || w.dir.old[call.Key] != record || w.dir.linkTarget(call.Key) != target
+		return
+	}
+	source, err := w.locked.parseCall(call, w.served)
+	if w.dir.isDownload(call.Key) {
+		w.unverified[call.Key] = unlockedCall{call: call, why: cmp.Or(err, errDownload)}
+	}
+	if err != nil {
+		w.left = append(w.left, call.Key)
+		return
+	}
+	w.calls = append(w.calls, w.locked.callOf(call, source))
+	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), false)
+	if errors.Is(err, errNotLocked) {
+		w.unverified[call.Key] = unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)}
+	}
+	if errors.Is(err, records.ErrUnrecorded) {
+		w.unrecorded = err
+	}
+	switch {
+	case errors.Is(err, errNotLocked), errors.Is(err, ErrPinConflict):
+		w.left = append(w.left, call.Key)
+	case err != nil, chosen.warning != "": // Refresh reports it
+		w.isOutdated = true
+	case w.dir.isCurrent(config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}, chosen.pkg):
+		w.served = append(w.served, w.dir.old[call.Key])
+	default:
+		w.isOutdated = true
+	}
+}
+
+// IsOutdated reports whether the directory needs Refresh, given the records of the configuration that was read.
+func (w *Watch) IsOutdated(records []config.Record) bool {
+	if w.locked.ComparesText { // it has recorded local calls as written, and asks for init if one is new
+		return w.isOutdated
+	}
+	isNewCall := func(r config.Record) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
+	return w.isOutdated || slices.ContainsFunc(w.dir.asToolRecords(records), isNewCall)
+}
+
+// Calls is Result.Calls for the configuration that was read.
+func (w *Watch) Calls() []records.Call { return w.calls }
+
+// Verify warns of the modules that a command would run although the lock does not vouch for them, or refuses them.
+func (w *Watch) Verify(c Command) (Result, error) {
+	var calls []unlockedCall
+	for _, key := range slices.Sorted(maps.Keys(w.unverified)) {
+		switch u := w.unverified[key]; {
+		case u.call.InTest() && c.Line.Command != "test":
+		case c.Line.PlanFile() != "" && !w.dir.isDownload(key): // the plan has its own configuration, and the copy was served
+		default:
+			calls = append(calls, u)
+		}
+	}
+	switch {
+	case c.OnlyLocked && w.unrecorded != nil: // a saved plan gets no Refresh
+		return Result{}, w.unrecorded
+	case len(calls) == 0:
+		return Result{}, nil
+	case c.OnlyLocked:
+		return Result{}, w.locked.refusal(calls)
+	}
+	return Result{Warnings: []string{w.locked.unlockedWarning("these modules are unverified, because they are not locked", calls)}}, nil
+}

@@ -1,0 +1,272 @@
+package tgcache
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/inuse"
+	"rules_tf_mirror/tools/internal/serve/printer"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Terragrunt's files in a copy.
+const (
+	versionFile  = ".terragrunt-source-version"
+	manifestFile = ".terragrunt-module-manifest" // lists the unit's files, which the next run deletes before it copies them again
+	initMarker   = ".terragrunt-init-required"
+)
+
+// IsUnitsWorkingDir reports whether a directory of a copy is the one in which Terragrunt runs the unit. A hook may run the tool in another.
+// Terragrunt writes a manifest there, and in the directories below. A refill replaces those with the marker.
+func IsUnitsWorkingDir(dir string) bool {
+	hasTopManifest := fsutil.Exists(filepath.Join(dir, manifestFile)) && !fsutil.Exists(filepath.Join(dir, "..", manifestFile))
+	return hasTopManifest || fsutil.Exists(filepath.Join(dir, initMarker))
+}
+
+// stamp says which package a copy has.
+type stamp struct {
+	Source      string        `json:"source"`
+	Content     string        `json:"content"` // empty while the files are being replaced
+	Files       inplace.Files `json:"files"`
+	Executable  []string      `json:"executable,omitempty"` // of the files; early stamps lack it
+	VersionTime int64         `json:"version_time"`         // Terragrunt rewrites the version file whenever it downloads
+	Own         []string      `json:"own"`                  // sorted; all since the copy was filled
+	Subdir      *string       `json:"subdir,omitempty"`     // of the package, as its registry has named it; early stamps lack it
+	Form        form          `json:"form,omitempty"`
+}
+
+func (s stamp) isOf(p fact.ModulePackage) bool {
+	return s.Content == p.Content && (s.Subdir == nil || *s.Subdir == p.Subdir)
+}
+
+// unitCopy is the directory in which Terragrunt combines a unit with its source.
+type unitCopy struct {
+	cache  Cache
+	unit   string // for messages
+	top    string
+	source source
+	own    ownNames
+	clone  inplace.Clone // read only if the copy is not current
+	ofHook []string      // configuration that an init-from-module hook may have added, or else a moved tag
+	packed []string      // see packedFiles
+	plan   savedPlan
+
+	form      form
+	isMutable bool
+
+	isPrepared bool // for the command that is about to start, so Terragrunt will not put the unit's files there again
+}
+
+func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
+	return unitCopy{cache: c, unit: c.show(dir), top: top, source: s, own: ownNamesOf(dir, unit, s.subdir), isMutable: unit.MayBeMutable}
+}
+
+func (c unitCopy) path(names ...string) string { return filepath.Join(c.top, path.Join(names...)) }
+
+// beside returns the path for a file of ours. Inside the copy, fileset() and archive_file would see it.
+func (c unitCopy) beside(name string) string {
+	return filepath.Join(filepath.Dir(c.top), ".tfmirror-"+name)
+}
+
+func (c unitCopy) stampFile() string { return c.beside(c.source.urlHash + ".json") }
+
+func (c unitCopy) readStamp() (s stamp) {
+	if !fsutil.LoadJSON(c.stampFile(), &s) {
+		return stamp{}
+	}
+	return s
+}
+
+func (c unitCopy) hasVersion() bool {
+	return slices.Contains(c.source.queryHashes, fsutil.Load(c.path(versionFile)))
+}
+
+// isKept reports whether Terragrunt would run in the copy without a download, and no refill was killed there.
+func (c unitCopy) isKept() bool {
+	entries, _ := os.ReadDir(c.path(c.source.subdir))
+	hasCode := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return filekind.IsConfiguration(e.Name(), c.cache.Tool) })
+	return hasCode && c.hasVersion() && !c.wasKilled(c.readStamp())
+}
+
+func (c unitCopy) wasKilled(s stamp) bool { return s.Content == "" && fsutil.Exists(c.stampFile()) }
+
+// isCurrent compares no files, since hooks and init edit them.
+func (c unitCopy) isCurrent(s stamp) bool { return c.isVouchedBy(s) && c.fits(s) }
+
+// isVouchedBy reports whether Terragrunt has downloaded nothing since a stamp was written.
+func (c unitCopy) isVouchedBy(s stamp) bool {
+	info, err := os.Stat(c.path(versionFile))
+	return err == nil && info.ModTime().Unix() == s.VersionTime
+}
+
+// fits reports whether a stamp is for the locked package, and Terragrunt itself will follow all changes of the unit. It does not
+// restore a file that the unit has stopped replacing, or delete one that is no longer generated.
+func (c unitCopy) fits(s stamp) bool {
+	if !s.isOf(c.source.pkg.Package) || s.Source != c.source.String() || cmp.Or(s.Form, plain) != cmp.Or(c.form, plain) {
+		return false
+	}
+	hasManifest := fsutil.Exists(c.path(c.source.subdir, manifestFile))
+	for _, name := range s.Own {
+		if c.own.has(name) {
+			continue
+		}
+		staysLoaded := c.isLoaded(name) && fsutil.Exists(c.path(name)) && !c.isCopied(name)
+		if s.Files[name] != "" || staysLoaded || !hasManifest {
+			return false
+		}
+	}
+	return c.hasVersion()
+}
+
+// isCopied reports whether a manifest lists a file, so that Terragrunt's next run deletes it. A zero byte ends each path there.
+func (c unitCopy) isCopied(name string) bool {
+	return strings.Contains(fsutil.Load(c.path(path.Dir(name), manifestFile)), c.path(name)+"\x00")
+}
+
+// unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
+func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old stamp, fresh string) error) error {
+	if s := c.readStamp(); c.isCurrent(s) && s.Form == c.form && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
+		c.restoreExecutable(s)
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(c.top), 0o755); err != nil {
+		return err
+	}
+	release, err := fsutil.LockDir(ctx, filepath.Dir(c.top), func() {})
+	if err != nil {
+		return err
+	}
+	defer release()
+	old := c.readStamp()
+	if c.isCurrent(old) {
+		c.restoreExecutable(old)
+		return c.saveStamp(old) // the unit may have a new file, such as a saved plan
+	}
+	scratch := c.beside("new")
+	if err := os.RemoveAll(scratch); err != nil { // of a killed command
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	fresh, err := c.cache.unpack(c.source.pkg, scratch)
+	if err != nil {
+		return err
+	}
+	if fresh, err = c.shape(fresh); err != nil {
+		return err
+	}
+	if err := c.endTrial(ctx, old); err != nil {
+		return err
+	}
+	c.clone = c.readDownload(ctx)
+	return mend(c, old, fresh)
+}
+
+// refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
+func (c unitCopy) refill(old stamp, fresh string) error {
+	files, pkg := c.rules(fresh, old.Own), inplace.Unpacked(fresh)
+	deletable := maps.Clone(old.Files)
+	maps.DeleteFunc(deletable, func(name, _ string) bool {
+		return c.isState(name) || c.isPrepared && c.own.has(name) && files.IsOwn(name)
+	})
+	if err := inuse.Check(c.top); err != nil && files.IsAlteredBy(deletable, pkg) {
+		return err
+	}
+	if err := c.refusePlansOfOtherFiles(old, fresh); err != nil {
+		return err
+	}
+	if err := c.prepare(old); err != nil {
+		return c.withCure(err)
+	}
+	result, err := files.Replace(deletable, pkg, c.beside("replaced"))
+	if len(result.SetAside) > 0 {
+		c.cache.say(printer.Note, "%s: the copy now has the locked source %s. Moved what differed to %s: %s",
+			c.unit, c.source, result.AsideDir, printable.Few(result.SetAside))
+	}
+	if err != nil { // the copy may lack some files by now, so a warning would not do
+		return c.withCure(err)
+	}
+	if old.Content != "" && !old.isOf(c.source.pkg.Package) {
+		c.cache.say(printer.Note, "%s: source %s → %s", c.unit, old.Source, c.source)
+	}
+	return c.vouchFor(pkg, nil)
+}
+
+func (c unitCopy) withCure(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w.\nMake the directories in %s writable, and run the command again", err, c.top)
+	}
+	return err
+}
+
+// prepare does what must hold even if the replacement is killed.
+func (c unitCopy) prepare(old stamp) error {
+	old.Content = ""
+	if err := fsutil.SavePublicJSON(c.stampFile(), old); err != nil {
+		return err
+	}
+	// A manifest may list a name that is now the package's. Without it, Terragrunt would keep the files that the unit has deleted.
+	stays := func(name string) bool {
+		return c.isPrepared || c.isState(name) || path.Base(name) != manifestFile && (c.own.has(name) || !c.isCopied(name))
+	}
+	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.top), stays) {
+		if err := os.Remove(c.path(name)); err != nil {
+			return err
+		}
+	}
+	if !fsutil.Exists(c.path(c.source.subdir)) {
+		return nil
+	}
+	return fsutil.Write(c.path(c.source.subdir, initMarker), nil, 0o644) // the package may have another provider or backend
+}
+
+// vouchFor tells Terragrunt and later commands that the copy has the locked package.
+func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
+	if err := (inplace.Copy{Dir: c.top, IsOwn: c.isState}).Detach(pkg.Files); err != nil { // Terragrunt's download links them from its store
+		return err
+	}
+	hash := c.source.queryHashes[0]
+	if c.hasVersion() { // with the release's other spelling, Terragrunt would download again
+		hash = fsutil.Load(c.path(versionFile))
+	}
+	if err := fsutil.Write(c.path(versionFile), []byte(hash), 0o640); err != nil {
+		return err
+	}
+	past := time.Now().Add(-time.Minute).Truncate(time.Minute) // survives a CI cache's rounding, and differs from any later download's
+	if err := os.Chtimes(c.path(versionFile), past, past); err != nil {
+		return err
+	}
+	s := stamp{Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: pkg.Files, Executable: pkg.Executable, Own: formerOwn}
+	s.Subdir = &c.source.pkg.Package.Subdir
+	if len(c.ofHook) == 0 { // otherwise each command compares the copy, and warns
+		s.VersionTime = past.Unix()
+	}
+	c.restoreExecutable(s)
+	return c.saveStamp(s)
+}
+
+// restoreExecutable is for a copy that has lost its modes, as the artifact of a CI job does. Terragrunt itself would accept that copy.
+func (c unitCopy) restoreExecutable(s stamp) {
+	if err := (inplace.Copy{Dir: c.top, IsOwn: c.own.has}).RestoreExecutable(s.Executable); err != nil {
+		c.cache.say(printer.Warning, "%s: cannot make the scripts of its source executable again: %v", c.unit, err)
+	}
+}
+
+func (c unitCopy) saveStamp(s stamp) error {
+	s.Own, s.Form = c.own.addedTo(s.Own), c.form
+	return fsutil.SavePublicJSON(c.stampFile(), s)
+}

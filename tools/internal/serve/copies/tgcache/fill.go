@@ -1,0 +1,265 @@
+package tgcache
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/inuse"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/printer"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// ErrStateAtRisk stops Terragrunt before it downloads over a copy that cannot be filled.
+var ErrStateAtRisk = errors.New("downloading the changed source could delete a local state")
+
+// Fill gives the units of a command and their dependencies their locked sources. It is silent about a source that is not locked, since
+// a filter may leave its unit out. Check reports that unit if it runs.
+func (c Cache) Fill(ctx context.Context, command Command) (err error) {
+	units := c.unitsOf(command, func(u terragrunt.Unit) []terragrunt.Value { return u.Dependencies })
+	if c.stored, err = c.admit(command, units); err != nil {
+		return err
+	}
+	if c.Expect != nil {
+		c.Expect(func() []stage.RemoteModule { return c.dueSources(command, units) })
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.NumCPU())
+	for dir, unit := range units {
+		s, unlocked := c.sourceOf(unit)
+		if wanted, isKnown := c.wantedCopy(command, dir, unit, s); isKnown {
+			group.Go(func() error { return c.fillUnit(ctx, command, dir, unit, wanted, unlocked) })
+		}
+	}
+	return group.Wait()
+}
+
+// dueSources returns the packages of the copies that Fill has to fill for the first time, or after an upgrade.
+func (c Cache) dueSources(command Command, units map[string]terragrunt.Unit) (due []stage.RemoteModule) {
+	for _, dir := range slices.Sorted(maps.Keys(units)) {
+		s, unlocked := c.sourceOf(units[dir])
+		wanted, isKnown := c.wantedCopy(command, dir, units[dir], s)
+		if !isKnown || unlocked != nil || wanted.readStamp().isOf(s.pkg.Package) {
+			continue
+		}
+		if !mayHaveDownloadHook(units[dir]) && !wanted.isLeftAlone(command, dir, units[dir]) {
+			due = append(due, s.pkg)
+		}
+	}
+	return due
+}
+
+// wantedCopy returns the copy in which a command would run a unit.
+func (c Cache) wantedCopy(command Command, dir string, unit terragrunt.Unit, s source) (_ unitCopy, isKnown bool) {
+	if isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown.IsSet(); s.urlHash == "" || isPlaceUnknown {
+		return unitCopy{}, false
+	}
+	downloads := cmp.Or(command.DownloadDir, unit.DownloadDir.Text, filepath.Join(dir, locate.CacheDir))
+	wanted := c.copyOf(dir, unit, s, filepath.Join(downloads, locate.Hash(dir), s.urlHash))
+	wanted.plan = wanted.planOf(command, dir)
+	return wanted, true
+}
+
+func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit, wanted unitCopy, unlocked error) error {
+	isUsersInit := command.Name == "init" && command.mayRun(dir)
+	if err := wanted.checkDownload(command); err != nil {
+		if !c.mayUseSource(command, dir) {
+			return nil
+		}
+		return err
+	}
+	if err := cmp.Or(wanted.settle(ctx, wanted.renewHold), wanted.notePlans(isUsersInit)); err != nil {
+		return err
+	}
+	if command.Downloads { // only now, or --source-update would bring back the state from before the user's last edit
+		return nil
+	}
+	if mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
+		return nil
+	}
+	if cause := cmp.Or(c.Stale, unlocked); cause != nil {
+		return wanted.leaveUnfilled(cause)
+	}
+	if wanted.isLeftAlone(command, dir, unit) {
+		return nil
+	}
+	if outdated := wanted.checkPlan(); outdated != nil && command.IsFiltered { // Check stops the unit if it runs
+		return wanted.leaveUnfilled(outdated)
+	}
+	isPlannedAnew := command.plans && command.mayRun(dir)
+	if wanted.form = wanted.wantedForm(command.Use, isPlannedAnew); ctx.Err() != nil { // Terragrunt may not have answered
+		return ctx.Err()
+	}
+	err := wanted.unlessCurrent(ctx, unitCopy.fill)
+	hasFile := func(name string) bool { return fsutil.Exists(filepath.Join(command.WorkingDir, name)) }
+	isDependency := dir != command.WorkingDir && slices.ContainsFunc(filekind.UnitFiles, hasFile) // whose outputs may need no source
+	switch {
+	case err == nil, errors.Is(err, inuse.ErrApplying) && !c.mayUseSource(command, dir):
+		return nil
+	case !command.IsForAll && (!isDependency || c.OnlyLocked), ctx.Err() != nil:
+		return fmt.Errorf("%s: cannot serve %s: %w", wanted.unit, wanted.source, err)
+	}
+	c.say(printer.Warning, "%s fails if it runs: cannot serve %s: %v", wanted.unit, wanted.source, err)
+	return wanted.leaveUnfilled(err)
+}
+
+// isLeftAlone is true if Terragrunt may want another ref in the same copy, or if the command can do with the copy as it is.
+func (c unitCopy) isLeftAlone(command Command, dir string, unit terragrunt.Unit) bool {
+	return c.cache.replacesSource(command, dir, unit) || command.Use.IsPassive() && c.isKept()
+}
+
+// replacesSource reports whether --config, --source-map or an older Terragrunt gives a unit another source than its own.
+func (c Cache) replacesSource(command Command, dir string, unit terragrunt.Unit) bool {
+	if unit.IsSourceAutoincluded && c.MergesAutoinclude != nil && !c.MergesAutoinclude() {
+		return true
+	}
+	if command.ConfigFile != "" && dir == command.WorkingDir {
+		file := fsutil.Absolute(dir, command.ConfigFile)
+		other, _ := terragrunt.NewEvaluator(c.Checkout, nil).Unit(filepath.Dir(file)) // an unreadable unit has no source
+		if other.Source.Text != unit.Source.Text {
+			return true
+		}
+	}
+	return command.remaps(unit.Source.Text)
+}
+
+// leaveUnfilled returns ErrStateAtRisk unless the copy can be left to Terragrunt. One that the lock has never covered always can.
+func (c unitCopy) leaveUnfilled(cause error) error {
+	old := c.readStamp()
+	if isNeverLocked := old.Source == "" && errors.Is(cause, ErrNotLocked); isNeverLocked || c.hasVersion() {
+		return nil
+	}
+	changes := inplace.Copy{Dir: c.top, IsOwn: isInDataFolder, IsConfiguration: c.isState}.Compare(old.Files)
+	for _, name := range slices.Concat(changes.Extra, changes.Edited) {
+		if c.isState(name) && !c.isCopied(name) { // which duplicates a state beside the unit
+			return fmt.Errorf("%s: %w, %s. Give the unit a backend outside that copy, or resolve this first:\n%w",
+				c.unit, ErrStateAtRisk, c.path(name), cause)
+		}
+	}
+	return nil
+}
+
+// fill asks for no init in a copy that has only lost its times, as the artifact of a CI job does.
+func (c unitCopy) fill(old stamp, fresh string) error {
+	if err := c.hold(); err != nil {
+		return err
+	}
+	if c.fits(old) || c.plan.isApplied {
+		pkg := inplace.Unpacked(fresh)
+		difference := c.rules(fresh, nil).Compare(pkg.Files)
+		c.packed = c.packedFiles(old, difference.Edited)
+		if c.fits(old) && len(without(difference.Names(), c.packed)) == 0 {
+			return c.vouchFor(pkg, old.Own)
+		}
+		if err := c.checkRestoring(old, without(difference.Edited, c.packed)); err != nil {
+			return err
+		}
+	}
+	return c.refill(old, fresh)
+}
+
+// unitsOf returns the units that a command may run and those that their dependencies lead to, by directory.
+func (c Cache) unitsOf(command Command, dependenciesOf func(terragrunt.Unit) []terragrunt.Value) map[string]terragrunt.Unit {
+	evaluator := terragrunt.NewEvaluator(c.Checkout, nil)
+	if _, err := evaluator.Unit(command.WorkingDir); !command.IsForAll && !errors.Is(err, fs.ErrNotExist) {
+		units, _ := c.readUnits(evaluator, []string{command.WorkingDir}, dependenciesOf)
+		return units
+	}
+	all := directoriesWith(command.WorkingDir, filekind.UnitFiles...)
+	selected := command.mayBeSelected(all, sync.OnceValue(func() graph {
+		_, g := c.readUnits(evaluator, all, func(u terragrunt.Unit) []terragrunt.Value { return u.Dependencies })
+		return g
+	}))
+	units, g := c.readUnits(evaluator, selected, dependenciesOf)
+	if len(selected) < len(all) && slices.Contains(g.reachedFrom(selected), unknownUnit) { // which may be any of the others
+		units, _ = c.readUnits(evaluator, all, dependenciesOf)
+	}
+	return units
+}
+
+// readUnits evaluates the units in some directories, and those that their dependencies lead to.
+func (c Cache) readUnits(
+	evaluator *terragrunt.Evaluator, dirs []string, dependenciesOf func(terragrunt.Unit) []terragrunt.Value,
+) (map[string]terragrunt.Unit, graph) {
+	units, g := map[string]terragrunt.Unit{}, graph{}
+	for pending := slices.Clone(dirs); len(pending) > 0; pending = pending[1:] {
+		dir := pending[0]
+		if _, isSeen := units[dir]; isSeen || dir == unknownUnit {
+			continue
+		}
+		units[dir], _ = evaluator.Unit(dir) // Terragrunt reports an invalid or missing one
+		var dependencies []string
+		if units[dir].Unread.IsSet() {
+			dependencies = append(dependencies, unknownUnit)
+		}
+		for _, dependency := range dependenciesOf(units[dir]) {
+			switch {
+			case filekind.IsUnitFile(dependency.Text):
+				dependencies = append(dependencies, filepath.Dir(dependency.Text))
+			case dependency.Text != "":
+				dependencies = append(dependencies, c.unitsAt(dependency.Text)...)
+			case dependency.Unknown.IsSet():
+				dependencies = append(dependencies, unknownUnit)
+			}
+		}
+		g[dir], pending = dependencies, append(pending, dependencies...)
+	}
+	return units, g
+}
+
+// mayUseSource is false for a dependency that only sets the order. Terragrunt downloads no source for it.
+func (c Cache) mayUseSource(command Command, dir string) bool {
+	_, isNeeded := c.unitsOf(command, func(u terragrunt.Unit) []terragrunt.Value { return u.OutputsFrom })[dir]
+	return isNeeded
+}
+
+// unitsAt returns the directories of the units that a dependency's path stands for: a unit's, or a stack's directory or file.
+func (c Cache) unitsAt(dir string) []string {
+	if filepath.Base(dir) == filekind.StackFile {
+		dir = filepath.Dir(dir)
+	}
+	dirs := []string{dir}
+	if !fsutil.Exists(filepath.Join(dir, filekind.StackFile)) {
+		return dirs
+	}
+	stack := terragrunt.NewEvaluator(c.Checkout, nil).Stack(dir) // afterwards, that evaluator sees templates in place of generated units
+	for _, unit := range stack.Units {
+		dirs = append(dirs, filepath.Join(dir, fsutil.Relative(fsutil.RealPath(dir), unit.Dir)))
+	}
+	if len(stack.Unread) > 0 || len(stack.Autoincludes) > 0 { // otherwise any other unit there is a leftover, which --locked might refuse
+		dirs = append(dirs, directoriesWith(filepath.Join(dir, terragrunt.StackDir), filekind.UnitFiles...)...)
+	}
+	return dirs
+}
+
+// directoriesWith returns the directories at or below dir that have one of some files. It follows no links, such as those to Bazel's
+// outputs, and leaves out Terragrunt's copies.
+func directoriesWith(dir string, files ...string) (dirs []string) {
+	entries, _ := os.ReadDir(dir)
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == versionFile }) {
+		return nil
+	}
+	for _, entry := range entries {
+		if slices.Contains(files, entry.Name()) {
+			dirs = append(dirs, dir)
+		} else if entry.IsDir() && !slices.Contains([]string{".git", stage.DataFolder, locate.CacheDir}, entry.Name()) {
+			dirs = append(dirs, directoriesWith(filepath.Join(dir, entry.Name()), files...)...)
+		}
+	}
+	return dirs
+}

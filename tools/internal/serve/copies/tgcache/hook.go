@@ -1,0 +1,104 @@
+package tgcache
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
+var ErrHookEdits = errors.New("the unit's copy differs from the locked source, and restoring it could undo the edits " +
+	"of an init-from-module hook")
+
+// downloadCommand is what a hook names if it runs when Terragrunt downloads the source.
+const downloadCommand = "init-from-module"
+
+func hasHook(unit terragrunt.Unit, command string) bool {
+	return slices.ContainsFunc(unit.HookCommands, func(v terragrunt.Value) bool { return v.Text == command })
+}
+
+func mayHaveHook(unit terragrunt.Unit, command string) bool {
+	isUnknown := func(v terragrunt.Value) bool { return v.Unknown.IsSet() }
+	return hasHook(unit, command) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread.IsSet()
+}
+
+func mayHaveDownloadHook(unit terragrunt.Unit) bool { return mayHaveHook(unit, downloadCommand) }
+
+// judgeRefill comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
+// replaces the files in names. Terragrunt may have to download on every run, so the command continues if the refill only exchanges the
+// files of one revision for those of another. unprepared are the files that Terragrunt would have treated differently in the locked one.
+func (c unitCopy) judgeRefill(unit terragrunt.Unit, old stamp, fresh string, names, unprepared []string) error {
+	stop := func(names ...[]string) error {
+		return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If Terragrunt must "+
+			"download it, as for a Git filter, set the source's ref to the locked commit, and let no hook change its files before init",
+			ErrRefilled, printable.Few(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names...))))))
+	}
+	names = slices.Concat(names, c.rules(fresh, old.Own).Compare(inplace.Fingerprint(fresh)).Extra) // which the refill sets aside too
+	unchanged := inplace.Copy{Dir: c.top}.Matching(old.Files)
+	isUnexplained := func(name string) bool { return !c.isAsCloned(name) && unchanged[name] == "" }
+	command := c.cache.Line.Command
+	isHooked := mayHaveHook(unit, "init") || mayHaveHook(unit, command)
+	added := c.addedFiles(old, fresh)
+	switch {
+	case len(unprepared) > 0, slices.ContainsFunc(names, isUnexplained): // as by the generate block of a file in --config
+		return stop(names, unprepared)
+	case command != "init" && isHooked: // Terragrunt has skipped init with its hooks, or has run them on other files
+		return stop(names)
+	case len(added) == 0:
+		return nil
+	case mayHaveDownloadHook(unit) && !isHooked: // no run repeats it
+		return notLocked("an init-from-module hook may have made these files from another commit: " + printable.Few(added))
+	}
+	return stop(names, added) // the next run makes them from the locked files
+}
+
+// addedFiles returns those files of the copy that neither a source nor the unit explains.
+func (c unitCopy) addedFiles(old stamp, fresh string) []string {
+	isOwn := c.rules(fresh, nil).IsOwn
+	return slices.DeleteFunc(fsutil.ListFiles(c.top), func(name string) bool {
+		_, isDownloaded := c.clone[name]
+		isOfSource := isDownloaded || old.Files[name] != "" || fsutil.Exists(filepath.Join(fresh, name))
+		return !slices.Contains(c.ofHook, name) && (isOfSource || isOwn(name) || c.isCopied(name))
+	})
+}
+
+// touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
+func (c unitCopy) touchedByHook(old stamp, difference inplace.Difference) []string {
+	names := difference.Names()
+	if c.wasKilled(old) { // that refill had found no edits
+		names = difference.Extra
+	}
+	sinceStamp := names
+	if len(names) > 0 && len(old.Files) > 0 {
+		sinceStamp = inplace.Copy{Dir: c.top, IsConfiguration: func(string) bool { return true }}.Compare(old.Files).Names()
+	}
+	return slices.DeleteFunc(without(names, old.Own), func(name string) bool {
+		return !slices.Contains(sinceStamp, name) || c.isAsCloned(name)
+	})
+}
+
+// keepEdits returns the result for a copy that cannot be refilled. outdated are its files of another revision. The command stops
+// only if there are some, and the unit has a hook that the user can change.
+func keepEdits(unit terragrunt.Unit, edited, outdated []string) (err error) {
+	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
+	const unread = "an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in "
+	switch {
+	case !hasHook(unit, downloadCommand):
+		err = notLocked(unread + printable.Few(slices.Concat(edited, outdated)))
+	case len(outdated) == 0:
+		err = notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))
+	default:
+		err = fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Few(edited), advice)
+	}
+	if !unit.IsStored() {
+		return err
+	}
+	return fmt.Errorf("%w.\nTo restore those files, save any local state, and delete the unit's cached copy. %s, "+
+		"and generate the stack again", err, storeAdvice)
+}

@@ -1,0 +1,163 @@
+package tgcache
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/copies/planmark"
+	"rules_tf_mirror/tools/internal/serve/inuse"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// A saved plan is applied only with the source that it was made with. Its mark names that source (see package planmark). For a plan
+// without one, the copy has to tell: by its stamp, or for a stored source by the record in store.go.
+
+// ErrPlanOutdated stops `apply FILE`, which would run the scripts and data files of another revision than the plan was made with.
+var ErrPlanOutdated = errors.New("the locked source has changed")
+
+const planAdvice = planmark.Advice + ". If the plan was made elsewhere with the new source, run `terragrunt init` first"
+
+// savedPlan is the plan that a command applies in a copy.
+type savedPlan struct {
+	isApplied bool
+	source    planmark.Package // zero if the plan has no mark, or was not found
+}
+
+// planOf finds the plan of a unit before Terragrunt has copied the unit's files, which replace those in its working directory.
+func (c unitCopy) planOf(command Command, dir string) savedPlan {
+	if command.Use != tfcli.AppliesPlan || !command.mayRun(dir) {
+		return savedPlan{}
+	}
+	file := fsutil.Absolute(dir, command.planFile)
+	if command.outDir != "" {
+		file = filepath.Join(command.outDir, fsutil.Relative(command.WorkingDir, dir), "tfplan.tfplan")
+	} else if !fsutil.IsWithin(dir, file) || !fsutil.Exists(file) {
+		file = fsutil.Absolute(c.path(c.source.subdir), command.planFile)
+	}
+	return savedPlan{isApplied: true, source: planmark.Read(file).Source}
+}
+
+// hasCurrentPlan reports whether the mark of the plan names the locked source.
+func (c unitCopy) hasCurrentPlan() bool {
+	planned := stamp{Content: c.plan.source.Content, Subdir: c.plan.source.Subdir}
+	return planned.Content != "" && planned.isOf(c.source.pkg.Package)
+}
+
+// checkPlan returns ErrPlanOutdated if the stamp names other content than the lock, unless the plan is known to be current.
+func (c unitCopy) checkPlan() error {
+	old := c.readStamp()
+	if !c.plan.isApplied || c.hasCurrentPlan() || old.Content == "" || old.isOf(c.source.pkg.Package) {
+		return nil
+	}
+	return fmt.Errorf("%w since this unit last ran: %s → %s.\n%s", ErrPlanOutdated, old.Source, c.source, planAdvice)
+}
+
+// checkMark returns ErrPlanOutdated if the plan is known to be outdated. It is not for the shim, which also finds the old plans of units
+// that Terragrunt leaves out.
+func (c unitCopy) checkMark() error {
+	if c.plan.source.Content == "" || c.hasCurrentPlan() {
+		return nil
+	}
+	return errOtherSource(c.plan.source, c.source.String())
+}
+
+func errOtherSource(planned planmark.Package, found string) error {
+	return fmt.Errorf("%w since the plan was saved: %s → %s.\n%s", ErrPlanOutdated, printable.Line(planned.Name), found, planmark.Advice)
+}
+
+// packedFiles returns the edited data files that may stay in a copy for which no stamp vouches, as after a CI artifact has lost its times.
+// A plan may have packed them, and its apply would otherwise upload what the source has committed.
+func (c unitCopy) packedFiles(old stamp, edited []string) []string {
+	var ofPlan inplace.Files
+	if c.hasCurrentPlan() {
+		ofPlan = inplace.Copy{Dir: c.top}.Matching(c.plan.source.Rewritten)
+	}
+	// Each download from Git leaves a .git, and only a clone can tell which files have come with it.
+	hasLostTimes := c.isFromGit() && !c.source.isStored() && c.fits(old) && !c.isVouchedBy(old)
+	isFilled, isClone := !fsutil.Exists(c.path(".git")), fsutil.Exists(c.path(".git/objects"))
+	return slices.DeleteFunc(slices.Clone(edited), func(name string) bool {
+		isUnchanged, isCommitted := c.clone[name]
+		isLocalEdit := hasLostTimes && (isFilled || isClone && isCommitted && !isUnchanged)
+		return c.isLoaded(name) || ofPlan[name] == "" && !isLocalEdit
+	})
+}
+
+func (c unitCopy) isFromGit() bool { return strings.HasPrefix(c.source.pkg.Source, "git::") }
+
+// checkRestoring returns ErrPlanOutdated if a refill would undo edits on which a plan may depend. A mark lacks those
+// that came after the tool had ended, as from a hook.
+func (c unitCopy) checkRestoring(old stamp, edited []string) error {
+	edited = slices.DeleteFunc(without(edited, old.Own), c.isLoaded) // the plan has its own configuration
+	mayHaveLostTimes := old.isOf(c.source.pkg.Package) && !c.isVouchedBy(old)
+	canTellEdits := c.isFromGit() && !c.source.isStored() // see packedFiles
+	isHarmless := c.hasCurrentPlan() && (!mayHaveLostTimes || canTellEdits)
+	if !c.plan.isApplied || isHarmless || !c.hasVersion() || len(edited) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w, or the plan has rewritten some of its files: %s.\nPlan again. If the copy comes from another job, keep the "+
+		"modification times of its files, as tar does. If the plan was made in another copy, run `terragrunt init` first",
+		ErrPlanOutdated, printable.Few(edited))
+}
+
+// putBack restores what the plan has packed over a file of its source, if an earlier command has set that aside.
+func (c unitCopy) putBack() error {
+	if !c.hasCurrentPlan() || len(c.plan.source.Rewritten) == 0 {
+		return nil
+	}
+	files := inplace.Copy{Dir: c.top}
+	found := files.FindSetAside(c.readStamp().Files, c.plan.source.Rewritten, c.beside("replaced"))
+	if len(found) == 0 {
+		return nil
+	}
+	if err := inuse.Check(c.top); err != nil {
+		return err
+	}
+	return files.PutBack(found)
+}
+
+// BeginPlan comes before a plan in the copy at top, and after Check. finish returns the source for the plan's mark. It is nil if the
+// source is not verified, or top is empty.
+func (c Cache) BeginPlan(top string) (finish func() planmark.Package) {
+	used := copyAt(top)
+	used.cache = c
+	s := used.readStamp()
+	if top == "" || s.Content == "" || !used.isVouchedBy(s) {
+		return nil
+	}
+	source := planmark.Package{Name: s.Source, Content: s.Content, Subdir: s.Subdir, Query: fsutil.Load(used.path(versionFile))}
+	isOwn := func(name string) bool { return used.isState(name) || slices.Contains(s.Own, name) }
+	return func() planmark.Package {
+		files := inplace.Copy{Dir: top, IsConfiguration: used.isLoaded, IsOwn: isOwn}
+		source.Rewritten = files.Rewritten(s.Files)
+		return source
+	}
+}
+
+// CheckPlan returns ErrPlanOutdated if the copy at top has another source than the plan's mark. It covers the copies that Check cannot
+// compare with the lock, and one that another command has refilled since. It may also return planmark.ErrFilesMissing.
+func CheckPlan(top string, plan planmark.Plan) error {
+	planned := plan.Source
+	if top == "" || planned.Content == "" {
+		return nil
+	}
+	used := copyAt(top)
+	s := used.readStamp()
+	switch isVerified := used.isVouchedBy(s); {
+	case isVerified && s.Content != planned.Content:
+		return errOtherSource(planned, s.Source)
+	case !isVerified && fsutil.Load(used.path(versionFile)) != planned.Query:
+		return errOtherSource(planned, "a source that is not locked")
+	case s.Content == planned.Content: // only the package's own files are wrong, since a hook may pack them again, with other bytes
+		originals := maps.Clone(s.Files)
+		maps.DeleteFunc(originals, func(name, _ string) bool { return planned.Rewritten[name] == "" })
+		return plan.CheckRewritten("", top, inplace.Copy{Dir: top}.Matching(originals))
+	}
+	return nil
+}

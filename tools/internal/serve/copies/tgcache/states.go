@@ -1,0 +1,230 @@
+package tgcache
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/printer"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Suppose that a copy has v2 and a local state, and that Fill reads v1 where Terragrunt reads v2. The refill then causes a download that
+// plain Terragrunt does not make, and a download may delete the whole copy: from Git if it fails, and from a registry even if it succeeds.
+// Fill cannot know that it has misread a unit. So it holds the former copy, as hard links, until a download or the tool's start there.
+// The states alone would not do: if only they came back, plain Terragrunt would download, and delete them again.
+// The shim becomes Terragrunt, so what a failed download has deleted comes back only with the next command.
+//
+// Files come back as copies. The user may have moved a state out of the cache, and given the backend that path. If the copy had a link to
+// that state, init would migrate it, and then empty the file under both names.
+
+func (c unitCopy) heldDir() string { return c.beside(c.source.urlHash + ".held") }
+
+func (c unitCopy) isHeld() bool { return fsutil.Exists(c.heldDir()) }
+
+func (c unitCopy) dropHold() error { return os.RemoveAll(c.heldDir()) }
+
+// hold comes before a refill. An earlier hold stays, since that is the copy which Terragrunt last used.
+func (c unitCopy) hold() error {
+	if c.hasVersion() || c.isHeld() || len(statesIn(c.top)) == 0 {
+		return nil
+	}
+	partial := filepath.Join(c.beside("new"), "held")
+	if err := linkTree(c.top, partial); err != nil {
+		return err
+	}
+	return os.Rename(partial, c.heldDir())
+}
+
+// renewHold follows the states that the user has added, replaced or removed, so that no outdated one comes back.
+func (c unitCopy) renewHold() error {
+	states := statesIn(c.top)
+	if len(states) == 0 {
+		return c.dropHold()
+	}
+	for _, name := range slices.Concat(statesIn(c.heldDir()), states) {
+		if err := os.RemoveAll(filepath.Join(c.heldDir(), name)); err != nil {
+			return err
+		}
+	}
+	for _, name := range states {
+		if err := hardLink(c.path(name), filepath.Join(c.heldDir(), name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settle ends a hold if Terragrunt has downloaded since the refill, and otherwise calls ifUntouched.
+func (c unitCopy) settle(ctx context.Context, ifUntouched func() error) error {
+	if !c.isHeld() {
+		return nil
+	}
+	unlock, err := fsutil.LockDir(ctx, filepath.Dir(c.top), func() {})
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	switch {
+	case !c.isHeld(): // another command came first
+	case c.isVouchedBy(c.readStamp()):
+		err = ifUntouched()
+	case !fsutil.Exists(c.path(versionFile)) && len(statesIn(c.top)) == 0:
+		err = c.restoreCopy()
+	default:
+		err = c.restoreStates()
+	}
+	if err != nil {
+		return fmt.Errorf("%w. If %s lacks any local state that %s has, move that state back. Then delete %[3]s", err, c.top, c.heldDir())
+	}
+	return nil
+}
+
+// restoreCopy replaces the remains of a failed download.
+func (c unitCopy) restoreCopy() error {
+	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), isOfProvider) {
+		held := filepath.Join(c.heldDir(), name)
+		if err := copyHeld(held, held); err != nil {
+			return err
+		}
+	}
+	if err := os.RemoveAll(c.top); err != nil {
+		return err
+	}
+	_ = os.Chtimes(filepath.Join(c.heldDir(), versionFile), time.Time{}, time.Now()) // if it exists, the stamp must not vouch for it
+	if err := os.Rename(c.heldDir(), c.top); err != nil {
+		return err
+	}
+	c.cache.say(printer.OfState,
+		"restored %s with its local state, which a download may have deleted. If you deleted it on purpose, delete it again",
+		c.top)
+	return nil
+}
+
+// restoreStates overwrites no state, since the one in the copy may be newer.
+func (c unitCopy) restoreStates() error {
+	var replaced []string
+	wasDeleted := false
+	for _, name := range statesIn(c.heldDir()) {
+		held := filepath.Join(c.heldDir(), name)
+		if !fsutil.Exists(c.path(name)) {
+			if err := copyHeld(held, c.path(name)); err != nil {
+				return err
+			}
+			wasDeleted = true
+			c.cache.say(printer.OfState,
+				"restored %s, which a download may have deleted. If you deleted it on purpose, delete it again", c.path(name))
+		} else if fsutil.Load(held) != fsutil.Load(c.path(name)) {
+			replaced = append(replaced, name)
+		}
+	}
+	if wasDeleted {
+		replaced = append(replaced, c.onlyHeld()...)
+	}
+	if len(replaced) == 0 {
+		return c.dropHold()
+	}
+	for _, name := range fsutil.ListFiles(c.heldDir()) {
+		if isOfProvider(name) {
+			_ = os.Remove(filepath.Join(c.heldDir(), name)) // only to save space
+		}
+	}
+	aside, err := inplace.Copy{Dir: c.heldDir()}.SetAside(c.beside("replaced"))
+	if err == nil {
+		c.cache.say(printer.OfState, "warning: a download has replaced or deleted %s in %s. The former files are in %s",
+			printable.Few(replaced), c.top, aside)
+	}
+	return err
+}
+
+func isOfProvider(name string) bool {
+	return strings.Contains("/"+name, "/"+stage.DataFolder+"/providers/")
+}
+
+// copyHeld writes a file that shares its content with no other name. It skips a symbolic link.
+func copyHeld(held, to string) error {
+	info, err := os.Lstat(held)
+	if err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	return fsutil.CopyFile(held, to, info.Mode())
+}
+
+// onlyHeld returns the files that the copy has lost, such as a key that a module wrote, except those of Terraform, Terragrunt and Git.
+// They cannot go back, since they may be part of another revision.
+func (c unitCopy) onlyHeld() []string {
+	return slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), func(name string) bool {
+		isOfTools := strings.Contains("/"+name, "/.terra") || strings.HasSuffix(name, ".tfstate.backup")
+		return isOfTools || fsutil.Exists(c.path(name))
+	})
+}
+
+func statesIn(top string) []string {
+	return slices.DeleteFunc(fsutil.ListFiles(top), func(name string) bool { return !needsHolding(top, name) })
+}
+
+// needsHolding reports whether a file is a state, to which a backend may give any name, or selects the workspace.
+func needsHolding(top, name string) bool {
+	_, inData, _ := strings.Cut("/"+name, "/"+stage.DataFolder+"/")
+	if inData == tfcli.RecordFile || strings.HasPrefix(inData, "modules/") || !fsutil.IsRegular(filepath.Join(top, name)) {
+		return false
+	}
+	if inData == tfcli.SelectionFile || strings.HasSuffix(name, ".tfstate") {
+		return true
+	}
+	file, err := os.Open(filepath.Join(top, name))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	head := make([]byte, 256)
+	_, _ = file.Read(head)
+	return bytes.Contains(head, []byte(`"serial":`)) && bytes.Contains(head, []byte(`"lineage":`)) // also in an encrypted state
+}
+
+// linkTree opens no directory to more users than before. It leaves out what it may not read, as a container may have written.
+func linkTree(from, to string) error {
+	return filepath.Walk(from, func(file string, info fs.FileInfo, err error) error {
+		link := filepath.Join(to, fsutil.Relative(from, file))
+		switch {
+		case err != nil:
+		case info.IsDir():
+			err = os.Mkdir(link, info.Mode().Perm()|0o700)
+		case info.Mode().IsRegular(), info.Mode().Type() == fs.ModeSymlink:
+			err = hardLink(file, link)
+		}
+		if errors.Is(err, fs.ErrPermission) {
+			return nil
+		}
+		return err
+	})
+}
+
+// hardLink copies only where it cannot link. The tools write a state in place, so a link also follows an apply outside with_mirror.
+func hardLink(from, to string) error {
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	if target, err := os.Readlink(from); err == nil {
+		return os.Symlink(target, to)
+	}
+	info, err := os.Stat(from)
+	if err != nil || os.Link(from, to) == nil {
+		return err
+	}
+	return fsutil.CopyFile(from, to, info.Mode())
+}

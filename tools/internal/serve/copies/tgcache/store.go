@@ -1,0 +1,103 @@
+package tgcache
+
+import (
+	"crypto/sha1"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/checkout/locate"
+	"rules_tf_mirror/tools/internal/serve/copies/inplace"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// With update_source_with_cas, a generated unit has the source cas::HASH, which stands for a directory of its template's commit. Its copy
+// is filled and stamped like any other. But each commit gets a copy of its own, so no stamp shows that the source has changed since a plan
+// was saved. For a plan without a mark, such as plain Terragrunt's, a file beside the copies therefore names the one in which it may be
+// applied. Only `plan -out` and the user's own init name another, because Terragrunt also runs init by itself: before `apply FILE`, and to
+// read the outputs of a dependency.
+
+const storeAdvice = "If Terragrunt's store has been edited, delete terragrunt/cas in your cache directory"
+
+var errNotStored = notLocked("no stack file is known to generate this unit from a template in the repository")
+
+func (s source) isStored() bool { return s.root != "" }
+
+// storedSources has a source for each directory of a template's commit, by the address under which Terragrunt would store it.
+type storedSources map[string]source
+
+func (t template) storedSources() storedSources {
+	if t.objects == nil {
+		return nil
+	}
+	sources := storedSources{}
+	_ = fs.WalkDir(os.DirFS(t.files), ".", func(dir string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			address := fmt.Sprintf("cas::sha1:%x", sha1.Sum([]byte(t.objectName()+dir)))
+			sources[address] = source{
+				pkg: t.pkg, urlHash: locate.Hash(address), queryHashes: []string{locate.Hash("")}, root: dir, commit: t.objects.Commit,
+			}
+		}
+		return nil
+	})
+	return sources
+}
+
+func (c Cache) storedSourceOf(unit terragrunt.Unit) (source, error) {
+	address, subdir := unit.StoredSource()
+	s, isLocked := c.stored[fsutil.RealPath(filepath.Dir(unit.File))][address]
+	if s.subdir = subdir; !isLocked || !filepath.IsLocal(subdir) {
+		return source{}, errNotStored
+	}
+	return s, nil
+}
+
+func (c unitCopy) plannedFile() string { return c.beside("planned") }
+
+// acceptPlansIn records the name of a copy. An empty name has each saved plan refused, until the unit is planned again.
+func (c unitCopy) acceptPlansIn(name string) error {
+	if !c.source.isStored() {
+		return nil
+	}
+	return fsutil.Write(c.plannedFile(), []byte(name), 0o644)
+}
+
+// notePlans comes before a copy is filled. Without a record, another copy may still have saved a plan, as with plain Terragrunt.
+func (c unitCopy) notePlans(isUsersInit bool) error {
+	switch {
+	case isUsersInit:
+		return c.acceptPlansIn(c.source.urlHash)
+	case !fsutil.Exists(c.plannedFile()) && !fsutil.Exists(c.top) && fsutil.Exists(filepath.Dir(c.top)):
+		return c.acceptPlansIn("")
+	}
+	return nil
+}
+
+// refusePlansOfOtherFiles comes before a refill. If a copy without a stamp differs from the package, a saved plan may depend on what
+// differs. A variable file that a hook has added is harmless, because the plan has its values.
+func (c unitCopy) refusePlansOfOtherFiles(old stamp, fresh string) error {
+	if !c.source.isStored() || old.Source != "" || !c.hasVersion() {
+		return nil
+	}
+	difference := c.rules(fresh, nil).Compare(inplace.Fingerprint(fresh))
+	difference.Extra = slices.DeleteFunc(difference.Extra, func(name string) bool { return filekind.IsAutoLoaded(filepath.Base(name)) })
+	if len(difference.Names()) == 0 {
+		return nil
+	}
+	return c.acceptPlansIn("")
+}
+
+// checkPlannedCopy returns ErrPlanOutdated if there is a record, and it does not name this copy.
+func (c unitCopy) checkPlannedCopy() error {
+	if !c.source.isStored() || c.hasCurrentPlan() {
+		return nil
+	}
+	if name, err := os.ReadFile(c.plannedFile()); err != nil || string(name) == c.source.urlHash {
+		return nil
+	}
+	return fmt.Errorf("%w since this unit was planned, or its copy had other files. It is %s.\n%s", ErrPlanOutdated, c.source, planAdvice)
+}

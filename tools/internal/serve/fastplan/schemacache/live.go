@@ -1,0 +1,194 @@
+package schemacache
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// LiveOptions describes how terraform would start its providers.
+type LiveOptions struct {
+	Dir     string // the working directory
+	Environ []string
+	Scratch string    // a private directory with a short path, for sockets
+	Shared  string    // a private directory for all roots of this run; empty if there is only one
+	Log     io.Writer // gets stack traces
+}
+
+// Live is a set of proxies that serve part of the schemas that their providers report now. It must be closed.
+//
+// It needs all providers of a command: one that terraform starts would inherit TF_REATTACH_PROVIDERS.
+type Live struct {
+	Reattach string   // the value of TF_REATTACH_PROVIDERS, after Serve
+	Offered  []string // those of the served types that a provider has
+
+	options LiveOptions
+	proxies map[string]*proxy // by source
+}
+
+// NewLive returns an empty set.
+func NewLive(o LiveOptions) *Live { return &Live{options: o, proxies: map[string]*proxy{}} }
+
+// Add starts providers and requests their schemas. packages has verified directories, by host/namespace/type.
+func (l *Live) Add(ctx context.Context, packages map[string]string) error {
+	var group errgroup.Group
+	var mutex sync.Mutex
+	for source, dir := range packages {
+		group.Go(func() error {
+			p, err := startLiveProxy(ctx, source, dir, l.options)
+			if err != nil {
+				return fmt.Errorf("%s: %w", source, err)
+			}
+			mutex.Lock()
+			defer mutex.Unlock()
+			l.proxies[source] = p
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// Serve starts serving some resource and data source types.
+func (l *Live) Serve(types []string) error {
+	sockets, err := os.MkdirTemp(l.options.Scratch, "")
+	if err != nil {
+		return err
+	}
+	attached := map[string]reattachConfig{}
+	for source, p := range l.proxies {
+		var offered []string
+		if p.schema, offered, err = p.schema.keep(types); err != nil {
+			return fmt.Errorf("%s: %w", source, err)
+		}
+		l.Offered = append(l.Offered, offered...)
+		if attached[source], err = p.serve(filepath.Join(sockets, fmt.Sprint(len(attached)+1))); err != nil {
+			return err
+		}
+	}
+	text, _ := json.Marshal(attached) // strings and numbers always encode
+	l.Reattach = string(text)
+	return nil
+}
+
+// Release ends the provider processes after a command. terraform never disconnects, and `show` needs only the schemas.
+func (l *Live) Release() {
+	for _, p := range l.proxies {
+		p.release(l.options.Log)
+	}
+}
+
+// Close ends the proxies and their processes, and waits for them.
+func (l *Live) Close() {
+	for _, p := range l.proxies {
+		p.close(l.options.Log)
+	}
+}
+
+// startLiveProxy returns a proxy with the whole schema, which does not serve yet.
+func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*proxy, error) {
+	binary, err := findIn(dir, ".", source)
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(staticSchemas, path.Base(source)) { // others, such as external, pass their environment to the user's programs
+		o.Environ = slices.Concat([]string{noSDKLogs}, o.Environ)
+	}
+	first, err := startAsTerraform(binary, o)
+	if err != nil {
+		return nil, err
+	}
+	current, err := currentSchema(ctx, first, source, binary, o)
+	if err != nil {
+		first.kill()
+		return nil, err
+	}
+	var p *proxy
+	p = newProxy(first, func() (*instance, error) {
+		next, err := startAsTerraform(binary, o)
+		if err != nil {
+			return nil, err
+		}
+		return next, next.prime(context.WithoutCancel(ctx), p.schema)
+	})
+	p.schema = current
+	return p, nil
+}
+
+// perRoot has the prefixes of the variables that differ between all roots, or are meant for terraform or these rules.
+var perRoot = []string{"OLDPWD=", "PWD=", "TF_CLI_ARGS", "TF_DATA_DIR=", "TF_REATTACH_PROVIDERS=", "TF_VAR_", "TF_WORKSPACE=", "TFMIRROR_"}
+
+// awsIdentity has the variables that differ between units for which Terragrunt assumes a role, or selects a profile.
+var awsIdentity = []string{
+	"AWS_ACCESS_KEY_ID=", "AWS_CREDENTIAL_EXPIRATION=", "AWS_PROFILE=", "AWS_ROLE_ARN=", "AWS_ROLE_SESSION_NAME=", "AWS_SECRET_ACCESS_KEY=",
+	"AWS_SECURITY_TOKEN=", "AWS_SESSION_TOKEN=", "AWS_WEB_IDENTITY_TOKEN_FILE=",
+}
+
+// staticSchemas has the types of large providers whose schemas depend neither on these variables nor on the working directory.
+var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}
+
+// currentSchema queries a new process. The roots of a run share a static schema if they give the provider the same environment.
+func currentSchema(ctx context.Context, p *instance, source, binary string, o LiveOptions) (schema, error) {
+	if o.Shared == "" || !slices.Contains(staticSchemas, path.Base(source)) {
+		return p.schema(ctx)
+	}
+	binary, err := filepath.EvalSymlinks(binary)
+	if err != nil {
+		return schema{}, err
+	}
+	identity, err := unpacked.Identity(binary) // so that a restored cache cannot supply the schema
+	if err != nil {
+		return schema{}, err
+	}
+	environ := slices.Sorted(slices.Values(process.Env(o.Environ).Without(perRoot...).Without(awsIdentity...)))
+	var own *schema
+	file, err := fsutil.Once(filepath.Join(o.Shared, digest.Of(binary, identity, environ)+".schema"), func() ([]byte, error) {
+		s, err := p.schema(ctx)
+		own = &s
+		return s.encode(), err
+	})
+	if err != nil {
+		return schema{}, err
+	}
+	if own != nil {
+		return *own, nil
+	}
+	shared, err := decodeSchema(file)
+	if err != nil {
+		return schema{}, err
+	}
+	return shared, p.prime(ctx, shared)
+}
+
+// startAsTerraform starts a provider with the environment of terraform's own, and with their signals, except that a closing
+// terminal ends it. No context does: after an interrupt, terraform asks it to stop.
+func startAsTerraform(binary string, o LiveOptions) (*instance, error) {
+	cmd := exec.Command(binary)
+	cmd.Dir = o.Dir
+	cmd.Env = slices.Clone(o.Environ)
+	process.JoinForeground(cmd)
+	p, err := connect(cmd, true)
+	if err != nil {
+		return nil, err
+	}
+	disarm := process.KillIfOrphaned(cmd.Process)
+	kill := p.kill
+	p.kill = func() {
+		kill()
+		disarm()
+	}
+	return p, nil
+}

@@ -1,9 +1,0 @@
-package served_test
-
-import (
-	"testing"
-
-	"rules_tf_mirror/tests/harness/isolate"
-)
-
-func TestMain(m *testing.M) { isolate.Run(m) }

@@ -1,0 +1,151 @@
+// Package evaluation derives from a checkout's committed files what Bazel would tell the helper, so that a short command need not start it.
+//
+// With complete facts, the extension is a pure function of those files. So this package runs MODULE.bazel, and then the extension's own
+// implementation, from the archive that MODULE.bazel names. No rule about trust is written here. The steps are:
+//
+//  1. module_file.go runs MODULE.bazel and its includes, and collects the tags.
+//  2. options.go reads the rc files, and the scripts around Bazel.
+//  3. rules.go finds and verifies the archive, and compares the helper with it.
+//  4. extension.go calls the extension, in the interpreter of bzl.go, with the context of context.go, which can only read the checkout.
+//     tf/private/repositories/hub_settings.bzl turns the hub's description into settings.
+//
+// Every error means only that Bazel has to decide, and is not shown: Bazel words the message. So nothing here emulates what is rare. A name
+// that the interpreter lacks, a process and a download are errors. The lock file's moduleExtensions are never read.
+package evaluation
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
+	"rules_tf_mirror/tools/internal/serve/packages/ondemand"
+	"rules_tf_mirror/tools/internal/serve/packages/store"
+	"rules_tf_mirror/tools/internal/serve/remember"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+)
+
+const (
+	moduleName    = "rules_tf_mirror"
+	canonicalName = moduleName + "+" // in every Bazel that has facts
+	extensionID   = "@@" + canonicalName + "//tf:extensions.bzl%tf_repositories"
+	lockfileName  = "MODULE.bazel.lock"
+)
+
+// Request names a checkout.
+type Request struct {
+	Workspace string // absolute, and without symbolic links
+	Bazel     string // the program that would be started instead; may be empty
+	Cache     string // a repository cache besides those of the rc files; may be empty
+	Sources   string // the digest of the helper's sources; empty if it is unknown
+
+	// Parse answers a request of `tfmirror parse`.
+	Parse func(request []byte) (response []byte, _ error) `json:"-"`
+	// Warn gets the extension's warnings. Like Bazel, Settings repeats them only after a file has changed.
+	Warn func(text string) `json:"-"`
+}
+
+// result is what is remembered.
+type result struct {
+	Settings  wrapper.Settings
+	LocalTool string // of tf.local, as the manifest has it
+}
+
+// Settings returns what `:with_mirror_on_demand` would give the wrapper, except that the packages come from the store.
+func Settings(r Request) (wrapper.Settings, error) {
+	if lockfile.MayHaveBeenDeleted(filepath.Join(r.Workspace, lockfileName)) {
+		return wrapper.Settings{}, errDeleted
+	}
+	key := []any{r}
+	for _, name := range []string{"BAZELRC", "BAZEL_REAL", "HOME", "USER", "XDG_CACHE_HOME"} {
+		key = append(key, os.Getenv(name))
+	}
+	remembered, err := remember.Value(key, func(watch func(string)) (result, error) {
+		e, err := evaluate(r, watch)
+		if err != nil {
+			return result{}, err
+		}
+		return e.result()
+	})
+	if err != nil {
+		return wrapper.Settings{}, err
+	}
+	s := remembered.Settings
+	if s.Program, err = localProgram(remembered.LocalTool); err != nil {
+		return s, err
+	}
+	return s.WithStore(*s.Store)
+}
+
+var errDeleted = errors.New("only Bazel's output base tells whether the lock file was deleted")
+
+// evaluated is a checkout whose extension has run.
+type evaluated struct {
+	checkout
+	served
+}
+
+func evaluate(r Request, watch func(file string)) (evaluated, error) {
+	c, err := readCheckout(r, watch)
+	if err != nil {
+		return evaluated{}, err
+	}
+	rules, err := c.readRules()
+	if err != nil {
+		return evaluated{}, err
+	}
+	s, err := c.runExtension(rules)
+	return evaluated{c, s}, err
+}
+
+func (e evaluated) result() (result, error) {
+	s := e.Settings
+	s.Workspace, s.FastPlans = e.Workspace, e.options.fastPlans
+	s.OnDemand = &ondemand.Fetcher{Client: e.Bazel, Workspace: e.Workspace, Tool: e.Tool}
+	s.Store = &store.Store{Archives: e.options.caches, Platform: e.options.platform, Tool: s.Tool, ToolSHA256: e.Tool.SHA256}
+	mirrorJSON := slices.Clone(e.request.OtherMirrorJSON)
+	if s.Mirror.MirrorJSON != "" {
+		mirrorJSON = append(mirrorJSON, s.Mirror.MirrorJSON)
+	}
+	var err error
+	s.Shell, err = staleness.Take(e.Workspace, extensionID, mirrorJSON)
+	if err == nil && !e.files.areUnchanged() { // the record must describe what the extension has read
+		err = errors.New("a file has changed meanwhile")
+	}
+	if e.Tool.SHA256 != "" { // //tf:version overrules tf.local
+		return result{Settings: s}, err
+	}
+	return result{s, e.request.LocalTool}, err
+}
+
+// checkout is what precedes the extension.
+type checkout struct {
+	Request
+	files   *files
+	module  moduleFile
+	options options
+}
+
+// readCheckout reads all of its files, even after an error.
+func readCheckout(r Request, watch func(file string)) (c checkout, _ error) {
+	c = checkout{Request: r, files: &files{workspace: r.Workspace, watch: watch, texts: map[string]string{}}}
+	var moduleErr, optionsErr error
+	c.module, moduleErr = runModuleFile(c.files)
+	c.options, optionsErr = readOptions(r, c.module.rulesName, watch)
+	return c, errors.Join(moduleErr, optionsErr)
+}
+
+// Fingerprint changes with MODULE.bazel, its includes and the rc files, even if only Bazel can evaluate them.
+func Fingerprint(workspace string) string {
+	var digests []string
+	_, _ = readCheckout(Request{Workspace: workspace}, func(file string) { digests = append(digests, digest.File(file)) })
+	return digest.Of(digests)
+}
+
+func unsupported(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", errors.ErrUnsupported, fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,143 @@
+package evaluation
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"strings"
+
+	starlarkjson "go.starlark.net/lib/json"
+	"go.starlark.net/starlark"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/rulesarchive"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+)
+
+const (
+	extensionName = "tf_repositories"
+	hubName       = "tf_toolchains"
+)
+
+// served is the result of served_settings in tf/private/repositories/hub_settings.bzl.
+type served struct {
+	Settings          wrapper.Settings `json:"settings"`
+	Tool              stage.Program    `json:"tool"` // zero under tf.local
+	Manifest          json.RawMessage  `json:"manifest"`
+	DefaultMirrorJSON string           `json:"default_mirror_json"`
+
+	request struct { // of Manifest
+		LocalTool       string   `json:"local_tool"`
+		OtherMirrorJSON []string `json:"other_mirror_json"`
+	}
+}
+
+func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
+	stored, err := c.readFacts()
+	if err != nil {
+		return s, err
+	}
+	i := newInterpreter(rules)
+	returned, err := c.callExtension(i)
+	if err != nil {
+		return s, err
+	}
+	isSame := func(a, b json.RawMessage) bool { return bytes.Equal(a, b) || fact.Same(a, b) }
+	if !maps.EqualFunc(stored, returned.Unescaped(), isSame) {
+		return s, unsupported("Bazel would change %s", lockfileName)
+	}
+	if s, err = c.callSettings(i); err != nil {
+		return s, err
+	}
+	if c.module.hasOtherDeps && hasOtherPackages(stored, s.Settings.Mirror) {
+		return s, unsupported("another Bazel module may require a locked package")
+	}
+	for _, text := range i.printed {
+		c.Warn(text)
+	}
+	return s, nil
+}
+
+// readFacts fails for a lock file that is missing or cut off, even if nothing has to be locked.
+func (c checkout) readFacts() (fact.Facts, error) {
+	file := filepath.Join(c.Workspace, lockfileName)
+	if c.files.watch(file + lockfile.CutOffSuffix); lockfile.IsRepairInterrupted(file) {
+		return nil, unsupported("a repair of %s was interrupted", lockfileName)
+	}
+	text, err := c.files.read(file)
+	if err != nil || strings.TrimSpace(text) == "" {
+		return nil, unsupported("%s is missing or empty", lockfileName)
+	}
+	id, _ := lockfile.ParseID(extensionID) // it is valid
+	return lockfile.ParseFacts(file, []byte(text), id)
+}
+
+// callExtension returns the facts that Bazel would write.
+func (c checkout) callExtension(i *interpreter) (facts fact.Facts, _ error) {
+	extension, err := i.global("//tf:extensions.bzl", extensionName)
+	if err != nil {
+		return nil, err
+	}
+	written, isUsed := c.module.tags[extensionName]
+	if !isUsed {
+		return nil, unsupported("MODULE.bazel does not use %s", extensionName)
+	}
+	definition := membersOf(extension)
+	tags, err := tagsByClass(definition["tag_classes"], written)
+	if err != nil {
+		return nil, err
+	}
+	root := newStruct(starlark.StringDict{"is_root": starlark.True, "name": starlark.String(c.module.name), "tags": tags})
+	context := &moduleContext{files: c.files, parse: c.Parse, written: map[string]string{}}
+	returned, err := starlark.Call(i.thread, definition["implementation"], starlark.Tuple{context.value(root)}, nil)
+	if err == nil {
+		err = decode(returned, &facts)
+	}
+	return facts, err
+}
+
+func (c checkout) callSettings(i *interpreter) (s served, _ error) {
+	describe, err := i.global("//tf/private/repositories:hub_settings.bzl", "served_settings")
+	if err != nil {
+		return s, err
+	}
+	hub := starlark.String(textOf(i.repositories[hubName]["description"]))
+	description, err := starlark.Call(i.thread, starlarkjson.Module.Members["decode"], starlark.Tuple{hub}, nil)
+	if err != nil {
+		return s, err
+	}
+	const prefix = canonicalName + "+" + extensionName + "+"
+	args := starlark.Tuple{description, starlark.String(c.options.platform), starlark.String(c.options.version), starlark.String(prefix)}
+	value, err := starlark.Call(i.thread, describe, args, nil)
+	if err != nil {
+		return s, err
+	}
+	if err := decode(value, &s); err != nil {
+		return s, err
+	}
+	return s, json.Unmarshal(s.Manifest, &s.request)
+}
+
+// hasOtherPackages reports whether the facts lock a provider or a module that the mirror lacks. The tags of other Bazel modules can only
+// add packages, and this is their one trace in the checkout.
+func hasOtherPackages(facts fact.Facts, mirror stage.Mirror) bool {
+	isOwn := map[string]bool{}
+	for _, s := range mirror.Selected {
+		isOwn[fact.VerifiedKeyOf(s.Source, s.Version)] = true
+	}
+	for _, m := range mirror.Modules {
+		isOwn[fact.ModulePackageKey(m.Source+"/"+m.Version)] = true
+		isOwn[fact.ModulePackageKey(m.Source)] = true // outside a registry
+	}
+	for key := range facts {
+		about := fact.ParseKey(key)
+		isRelease := about.Topic == fact.VerifiedTopic || about.Subject == fact.OfModule && about.Topic == fact.PackageTopic
+		if isRelease && !isOwn[key] {
+			return true
+		}
+	}
+	return false
+}
