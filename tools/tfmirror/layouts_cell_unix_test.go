@@ -262,7 +262,7 @@ func (c layoutCell) installed(dir string) inUse {
 	for _, entry := range slices.Concat(lock.Entries, lock.Generated) {
 		versions.add(entry.Provider.String(), entry.Version.String())
 	}
-	var manifest struct{ Modules []config.Record }
+	var manifest struct{ Modules []config.ModuleEntry }
 	c.must(json.Unmarshal([]byte(fsutil.Load(dir+"/.terraform/modules/modules.json")), &manifest))
 	for _, m := range manifest.Modules {
 		versions.add(m.Source, m.Version)

@@ -57,7 +57,7 @@ func (w *team) lockWithoutRecording(code int, args ...string) string {
 
 func TestLostLockfileChangesNoVersion(t *testing.T) {
 	w, first := newRecordTeam(t)
-	w.expectSame("record", fact.Record{gadgetRange: "1.1.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{gadgetRange: "1.1.0"}, w.decisions())
 	for _, lockfile := range []string{first, emptyBazelLock} {
 		w.write(bazelLock, lockfile)
 		w.lockWithoutRecording(codeDifference, "--check", "--base=HEAD")
@@ -158,10 +158,10 @@ func TestUpgradeInTheEarlierFormatIsOffered(t *testing.T) {
 		w.expectMentions(report, map[string]int{"has 1.3.0": 1, "has 1.1.0": 1})
 	}
 	w.expectMentions(checked, map[string]int{"--upgrade commands": 1})
-	w.expectSame("record", fact.Record{gadgetRange: "1.1.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{gadgetRange: "1.1.0"}, w.decisions())
 
 	w.expectSame("offers of the upgrade", 0, len(offeredUpgrades(w.lock(0, want[0]...))))
-	w.expectSame("record", fact.Record{gadgetRange: "1.3.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{gadgetRange: "1.3.0"}, w.decisions())
 	w.expectChanges(w.gate(0, "--json"), "MODULE.bazel 1.1.0 1.3.0 upgrade")
 }
 
@@ -202,7 +202,7 @@ func TestMergeKeepsAnUpgradeInTheEarlierFormat(t *testing.T) {
 	w.git("merge", "main")
 	w.lockWithoutRecording(codeDifference, "--check", fromMain)
 	w.relock()
-	w.expectSame("record", fact.Record{gadgetRange: "1.3.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{gadgetRange: "1.3.0"}, w.decisions())
 	w.expectAll("prod", "1.1.0")
 	w.expectAll("behind", "1.0.0")
 	w.expectAll("ahead", "1.2.0")
@@ -215,10 +215,10 @@ func TestLockTargetWithoutRequirementsMaintainsTheRecord(t *testing.T) {
 	key := "resolve/" + sourceNamed("widget") + "/~> 1.0"
 	w.root("prod")
 	w.lock(0)
-	w.expectSame("record", fact.Record{key: "1.0.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{key: "1.0.0"}, w.decisions())
 	w.publish("widget", "1.1.0")
 	w.helper(0, w.evaluate(), "lock", "--manifest=-", "--upgrade")
-	w.expectSame("record", fact.Record{key: "1.1.0"}, w.decisions())
+	w.expectSame("record", fact.Decisions{key: "1.1.0"}, w.decisions())
 	w.lock(0, "--check")
 }
 
@@ -293,7 +293,7 @@ func TestRecordedCommitMustBelongToItsRef(t *testing.T) {
 			w.repository.Branch("work", w.repository.Commit(registry.Files{"main.tf": "# work"}))
 			w.adopt(ref)
 			record := w.decisions()
-			w.expectSame("record", fact.Record{fact.ModulePackageKey(w.source): w.locked().Commit}, record)
+			w.expectSame("record", fact.Decisions{fact.ModulePackageKey(w.source): w.locked().Commit}, record)
 			now := move(w)
 			w.write(bazelLock, emptyBazelLock)
 			report := w.lock(codeRefused)
@@ -302,7 +302,7 @@ func TestRecordedCommitMustBelongToItsRef(t *testing.T) {
 
 			w.lock(0, offeredUpgrades(report)[0]...)
 			w.expectSame("commit", now, w.locked().Commit)
-			w.expectSame("record", fact.Record{fact.ModulePackageKey(w.source): now}, w.decisions())
+			w.expectSame("record", fact.Decisions{fact.ModulePackageKey(w.source): now}, w.decisions())
 		})
 	}
 }

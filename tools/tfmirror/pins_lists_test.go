@@ -18,7 +18,7 @@ func (w *team) expectListRefused(dir, name string) {
 	w.Helper()
 	m := w.staged(dir, "tf")
 	defer w.remove(dir + "/.terraform")
-	_, err := m.Load(w.path(dir), config.Options{}, func(config.Record, *stage.RemoteModule, string) error { return nil })
+	_, err := m.Load(w.path(dir), config.Options{}, func(config.ModuleEntry, *stage.RemoteModule, string) error { return nil })
 	if !isModuleName(name) {
 		a, _ := provider.ParseAddress(sourceNamed(name), m.Tool)
 		_, err = m.SelectPackage(a, provider.Any, &lockfile.DependencyLock{})

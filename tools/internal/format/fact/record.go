@@ -11,13 +11,13 @@ import (
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-// Record has the decisions among the facts, by their keys: the version that a range selects, or the commit of a Git ref that may move.
+// Decisions has the decisions among the facts, by their keys: the version that a range selects, or the commit of a Git ref that may move.
 //
 // Bazel's users restore and delete MODULE.bazel.lock freely, so mirror_json stores the record. Where the two files disagree, the record
 // decides. tf/private/extension/record.bzl does the same for the extension.
-type Record map[string]string
+type Decisions map[string]string
 
-// IsCommitKey reports whether a key is that of a module outside registries, for which a Record has a commit instead of a version.
+// IsCommitKey reports whether a key is that of a module outside registries, for which Decisions has a commit instead of a version.
 func IsCommitKey(key string) bool {
 	about := ParseKey(key)
 	return about.Subject == OfModule && about.Topic == PackageTopic && !IsRegistryModule(about.Source)
@@ -28,7 +28,7 @@ var fullCommit = lazyregexp.New(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 // IsFullCommit reports whether a text is a whole commit ID, of a repository with SHA-1 or SHA-256.
 func IsFullCommit(text string) bool { return fullCommit.MatchString(text) }
 
-// CheckDecision fails unless a Record can have a decision under a key.
+// CheckDecision fails unless Decisions can have a decision under a key.
 func CheckDecision(key, decision string) error {
 	about := ParseKey(key)
 	switch {
@@ -63,7 +63,7 @@ func (f Facts) Decision(key string) string {
 
 // Over returns a copy of some facts with the decisions of the record. A package with another commit becomes an unfetched one, and loses the
 // facts about its calls.
-func (r Record) Over(facts Facts) Facts {
+func (r Decisions) Over(facts Facts) Facts {
 	laid := Facts{}
 	maps.Copy(laid, facts)
 	for key, decision := range r {
@@ -83,14 +83,14 @@ func (r Record) Over(facts Facts) Facts {
 }
 
 // Overruled returns the sorted keys for which some facts have another decision than the record. A missing or malformed fact has none.
-func (r Record) Overruled(facts Facts) []string {
+func (r Decisions) Overruled(facts Facts) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r)), func(key string) bool {
 		stored := facts.Decision(key)
 		return stored == r[key] || CheckDecision(key, stored) != nil
 	})
 }
 
-// IsUnfetched reports whether a package has only the commit that a Record has given it. No lockfile is meant to store such a fact.
+// IsUnfetched reports whether a package has only the commit that Decisions has given it. No lockfile is meant to store such a fact.
 func (p ModulePackage) IsUnfetched() bool {
 	return p.Commit != "" && p == ModulePackage{Commit: p.Commit}
 }

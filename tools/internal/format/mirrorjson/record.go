@@ -24,7 +24,7 @@ func (f *File) addDecision(key, version, commit string) error {
 		return fmt.Errorf("%q is locked twice, at %s and at %s; remove one element", key, other, decision)
 	}
 	if f.Record == nil {
-		f.Record = fact.Record{}
+		f.Record = fact.Decisions{}
 	}
 	f.Record[key] = decision
 	return nil
@@ -32,7 +32,7 @@ func (f *File) addDecision(key, version, commit string) error {
 
 // recordElements returns the record in the order of its keys. Each element has four lines, so that unchanged lines separate any two
 // decisions, and Git merges the changes of neighbors without a conflict.
-func recordElements(record fact.Record) (elements []string) {
+func recordElements(record fact.Decisions) (elements []string) {
 	for _, key := range slices.Sorted(maps.Keys(record)) {
 		member := "version"
 		if fact.IsCommitKey(key) {
@@ -44,8 +44,8 @@ func recordElements(record fact.Record) (elements []string) {
 }
 
 // mergeRecords gives each key the decision of the side that has changed it. If both have, it keeps ours, and leaves the choice to locking.
-func mergeRecords(base, ours, theirs fact.Record) fact.Record {
-	merged := fact.Record{}
+func mergeRecords(base, ours, theirs fact.Decisions) fact.Decisions {
+	merged := fact.Decisions{}
 	maps.Copy(merged, ours)
 	for key, decision := range theirs {
 		if ours[key] == "" || ours[key] == base[key] {

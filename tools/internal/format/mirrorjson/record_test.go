@@ -44,7 +44,7 @@ func TestRecordIsStored(t *testing.T) {
 	for _, text := range []string{recordedFile, "\ufeff" + strings.ReplaceAll(recordedFile, "\n", "\r\n")} {
 		file, err := Parse([]byte(text))
 		equal(t, err, nil)
-		equal(t, file.Record, fact.Record{
+		equal(t, file.Record, fact.Decisions{
 			branchKey: strings.Repeat("af9631a4", 5), widgetKey: "1.1.0",
 			"module/resolve/registry.acme.dev/acme/net/aws/latest": "5.8.1", "resolve/tool/terraform/>= 1.9, < 2.0": "1.9.5",
 		})
@@ -78,8 +78,8 @@ func TestEditedRecord(t *testing.T) {
 }
 
 func TestMergeOfRecords(t *testing.T) {
-	base := File{Record: fact.Record{"ours": "1", "theirs": "2", "both": "1", "dropped": "1"}}
-	ours := File{Record: fact.Record{"ours": "2", "theirs": "2", "both": "2"}}
-	theirs := File{Record: fact.Record{"ours": "1", "theirs": "1", "both": "3", "dropped": "1", "added": "1"}}
-	equal(t, Merge(base, ours, theirs).Record, fact.Record{"ours": "2", "theirs": "1", "both": "2", "dropped": "1", "added": "1"})
+	base := File{Record: fact.Decisions{"ours": "1", "theirs": "2", "both": "1", "dropped": "1"}}
+	ours := File{Record: fact.Decisions{"ours": "2", "theirs": "2", "both": "2"}}
+	theirs := File{Record: fact.Decisions{"ours": "1", "theirs": "1", "both": "3", "dropped": "1", "added": "1"}}
+	equal(t, Merge(base, ours, theirs).Record, fact.Decisions{"ours": "2", "theirs": "1", "both": "2", "dropped": "1", "added": "1"})
 }

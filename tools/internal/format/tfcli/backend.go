@@ -55,20 +55,20 @@ func (b Backend) StateFile(workspace string) string {
 // IsHosted reports whether HCP Terraform or a similar service names the workspaces and keeps the plans.
 func (b Backend) IsHosted() bool { return b.Type == Cloud || b.Type == Remote }
 
-// Record is terraform's record of the initialized backend. init compares the configuration with it, and stops or
+// InitializedBackend is terraform's record of the initialized backend. init compares the configuration with it, and stops or
 // migrates the state if they differ.
-type Record struct {
+type InitializedBackend struct {
 	Backend
 	Found bool // otherwise Backend is the implicit local one
 }
 
-// ReadRecord reads a RecordFile, which need not exist.
-func ReadRecord(file string) Record {
+// ReadInitializedBackend reads a RecordFile, which need not exist.
+func ReadInitializedBackend(file string) InitializedBackend {
 	var content struct{ Backend Backend }
 	if !fsutil.LoadJSON(file, &content) || content.Backend.Type == "" {
-		return Record{Backend: Backend{Type: Local}}
+		return InitializedBackend{Backend: Backend{Type: Local}}
 	}
-	return Record{Backend: content.Backend, Found: true}
+	return InitializedBackend{Backend: content.Backend, Found: true}
 }
 
 // WriteRecord leaves out the hash of the configuration, so that init compares the settings one by one.

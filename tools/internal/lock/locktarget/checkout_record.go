@@ -10,12 +10,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// recordFile is the mirror_json whose record the extension lays over the facts; see fact.Record. Its path is empty if there is none.
+// recordFile is the mirror_json whose record the extension lays over the facts; see fact.Decisions. Its path is empty if there is none.
 type recordFile struct {
 	mirrorFile
-	inUse       fact.Record // the elements that the manifest needed before the run
-	stray       []string    // see pin.StrayKeys; the extension may use them, so a check fails
-	storedFacts fact.Facts  // of the lockfile, without the record
+	inUse       fact.Decisions // the elements that the manifest needed before the run
+	stray       []string       // see pin.StrayKeys; the extension may use them, so a check fails
+	storedFacts fact.Facts     // of the lockfile, without the record
 }
 
 // readRecord finds the record of a checkout, whose facts are still those of the lockfile. A lock target that gathers into another file, or
@@ -50,7 +50,7 @@ func readRecord(co checkout) (recordFile, error) {
 }
 
 // obeyed returns the elements of a record that the extension obeys. Without facts, those are only the commits.
-func (co checkout) obeyed(record fact.Record) fact.Record {
+func (co checkout) obeyed(record fact.Decisions) fact.Decisions {
 	record = maps.Clone(record)
 	maps.DeleteFunc(record, func(key, _ string) bool { return !co.hasFacts && !fact.IsCommitKey(key) })
 	return record
@@ -58,12 +58,12 @@ func (co checkout) obeyed(record fact.Record) fact.Record {
 
 // recordAfter returns the record of a choice. verified is nil if nothing had to be verified. A decision whose version or commit could not
 // be fetched has no fact, and stays as it is.
-func recordAfter(g gathered, c choice, verified fact.Facts) fact.Record {
+func recordAfter(g gathered, c choice, verified fact.Facts) fact.Decisions {
 	if g.record.path == "" {
 		return nil
 	}
 	facts := factsAfter(g, c, verified)
-	record := fact.Record{}
+	record := fact.Decisions{}
 	maps.Copy(record, g.record.inUse)
 	maps.Copy(record, pin.RecordOf(facts, g.Lock.Request.Tool))
 	maps.Copy(record, c.Commits)
@@ -72,7 +72,7 @@ func recordAfter(g gathered, c choice, verified fact.Facts) fact.Record {
 
 // lacks reports whether a check has to fail because the stored record lacks a decision. Up to generation 17 no file has a record, and the
 // lockfile decides. An element that nothing uses passes too, since the merge of two sound changes can leave one.
-func (r recordFile) lacks(wanted fact.Record) bool {
+func (r recordFile) lacks(wanted fact.Decisions) bool {
 	for key, decision := range wanted {
 		if len(r.file.Record)+len(r.file.Packages) > 0 && r.file.Record[key] != decision {
 			return true

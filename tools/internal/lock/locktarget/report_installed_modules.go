@@ -22,13 +22,13 @@ import (
 type installedModules struct {
 	tool    provider.Tool
 	list    func() string // the path of modules.json
-	records func() []config.Record
+	records func() []config.ModuleEntry
 }
 
 // installedModulesOf reads nothing until a version is asked for.
 func installedModulesOf(co checkout, c *pin.Consumer) installedModules {
 	list := sync.OnceValue(func() string { return newestModuleList(co.abs(c.LockDir()), co.Lock.DataDir) })
-	return installedModules{co.Lock.Request.Tool, list, sync.OnceValue(func() []config.Record {
+	return installedModules{co.Lock.Request.Tool, list, sync.OnceValue(func() []config.ModuleEntry {
 		records, _ := config.ReadRecords(list()) // init reports an invalid file
 		return records
 	})}

@@ -74,8 +74,8 @@ func overruledWarnings(ctx context.Context, g gathered, c choice, verified fact.
 }
 
 // overruledInHead returns the decisions of HEAD's lockfile that HEAD's record overrules, where the working tree still has that record.
-func overruledInHead(ctx context.Context, g gathered) fact.Record {
-	overruled := fact.Record{}
+func overruledInHead(ctx context.Context, g gathered) fact.Decisions {
+	overruled := fact.Decisions{}
 	if len(g.record.inUse) == 0 {
 		return overruled
 	}

@@ -9,13 +9,13 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
-// This file says which facts belong in the record of mirror_json (see fact.Record), and which elements of a record count.
+// This file says which facts belong in the record of mirror_json (see fact.Decisions), and which elements of a record count.
 //
 // Guarantee: with the record laid over them, any facts give each entry the same version, and the plain name of a Git ref the same commit.
 
 // RecordOf returns the decisions among some facts: the versions of ranges, and the commits under the plain names of Git refs that may move.
-func RecordOf(facts fact.Facts, tool provider.Tool) fact.Record {
-	record := fact.Record{}
+func RecordOf(facts fact.Facts, tool provider.Tool) fact.Decisions {
+	record := fact.Decisions{}
 	for key := range facts {
 		if !leavesChoice(key, tool) {
 			continue
@@ -38,13 +38,13 @@ func leavesChoice(key string, tool provider.Tool) bool {
 }
 
 // StrayKeys returns the sorted keys of a record that leave no choice, such as that of an archive. Locking writes no such element.
-func StrayKeys(record fact.Record, tool provider.Tool) []string {
+func StrayKeys(record fact.Decisions, tool provider.Tool) []string {
 	return except(slices.Sorted(maps.Keys(record)), func(key string) bool { return leavesChoice(key, tool) })
 }
 
 // RecordInUse returns the elements of a record that a manifest needs. The others are left over from an edit or a merge, and select nothing.
 // While a module has yet to be fetched, its nested calls are unknown, so the elements of all modules count.
-func RecordInUse(record fact.Record, manifest *fact.Request, facts fact.Facts) fact.Record {
+func RecordInUse(record fact.Decisions, manifest *fact.Request, facts fact.Facts) fact.Decisions {
 	if len(record) == 0 {
 		return nil
 	}

@@ -16,7 +16,7 @@ type Job struct {
 	Options
 
 	// Record has the decisions that mirror_json stores for the working tree. They replace those of the lock file.
-	Record fact.Record
+	Record fact.Decisions
 	// Selections are the chosen versions, by the key of their fact. They replace the recorded selections.
 	Selections map[string]string
 	// Decisions says what an upgrade may replace.

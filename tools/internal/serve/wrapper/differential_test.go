@@ -108,7 +108,7 @@ func (b *bed) wantSame(command string, want, got result) {
 type observed struct {
 	Lock      []string
 	Providers []string
-	Modules   []config.Record
+	Modules   []config.ModuleEntry
 	Files     map[string]string
 	Resources []string
 }
@@ -127,7 +127,7 @@ func (b *bed) observe() (o observed) {
 	o.Providers, _ = fs.Glob(os.DirFS(b.dir), ".terraform/providers/*/*/*/*/*/terraform-provider-*")
 	o.Modules, err = config.ReadRecords(b.path(".terraform/modules/modules.json"))
 	b.must(err)
-	slices.SortFunc(o.Modules, func(a, b config.Record) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortFunc(o.Modules, func(a, b config.ModuleEntry) int { return strings.Compare(a.Key, b.Key) })
 	o.Files = map[string]string{}
 	for _, pattern := range []string{"*.txt", "*.tf", ".terraform/environment", ".terraform/modules/*/*.tf"} {
 		names, _ := fs.Glob(os.DirFS(b.dir), pattern)

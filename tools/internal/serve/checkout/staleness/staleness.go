@@ -35,8 +35,8 @@ var ErrStale = errors.New("the mirror of this shell is outdated")
 // ErrStaleBundle is ErrStale for a bundle, which cannot renew itself.
 var ErrStaleBundle = errors.New("the bundle was exported with other locked versions")
 
-// Record is what a checkout has locked. The zero value accepts every checkout.
-type Record struct {
+// Baseline is what a checkout has locked. The zero value accepts every checkout.
+type Baseline struct {
 	Workspace  string `json:"workspace"`        // the checkout that set the shell up
 	Extension  string `json:"extension"`        // whose facts count
 	Flags      string `json:"flags"`            // of Bazel, quoted, for Advice
@@ -58,12 +58,12 @@ type File struct {
 func Names(mirrorJSON []string) []string { return slices.Concat([]string{bazelLockfile}, mirrorJSON) }
 
 // Take records the facts of an extension, and the mirror_json files.
-func Take(workspace, extension string, mirrorJSON []string) (Record, error) {
-	r := Record{Workspace: workspace, Extension: extension}
+func Take(workspace, extension string, mirrorJSON []string) (Baseline, error) {
+	r := Baseline{Workspace: workspace, Extension: extension}
 	for _, name := range Names(mirrorJSON) {
 		file, err := r.reread(workspace, File{Name: name})
 		if err != nil {
-			return Record{}, err
+			return Baseline{}, err
 		}
 		r.Files = append(r.Files, file)
 	}
@@ -72,7 +72,7 @@ func Take(workspace, extension string, mirrorJSON []string) (Record, error) {
 
 // Check returns ErrStale, with the line that renews the shell, if a checkout locks something else than the record. The checkout
 // that set the shell up stands in for an empty name, and for a Bazel workspace that locks nothing with these rules.
-func (r Record) Check(checkout string) error {
+func (r Baseline) Check(checkout string) error {
 	checkout = cmp.Or(checkout, r.Workspace)
 	var changed string
 	var locksSomething bool
@@ -111,7 +111,7 @@ func (r Record) Check(checkout string) error {
 }
 
 // Again returns the record of the same files as they are now.
-func (r Record) Again() (_ Record, err error) {
+func (r Baseline) Again() (_ Baseline, err error) {
 	r.Files = slices.Clone(r.Files)
 	for i := 0; i < len(r.Files) && err == nil; i++ {
 		r.Files[i], err = r.reread(r.Workspace, r.Files[i])
@@ -121,7 +121,7 @@ func (r Record) Again() (_ Record, err error) {
 
 // HasPackagesOf reports whether a result of Again locks what the earlier record has. If the facts may be unreadable, they count only
 // where no mirror_json names the packages.
-func (r Record) HasPackagesOf(earlier Record, mayBeUnreadable bool) bool {
+func (r Baseline) HasPackagesOf(earlier Baseline, mayBeUnreadable bool) bool {
 	hasEntries := slices.ContainsFunc(r.Files, func(f File) bool { return f.Name != bazelLockfile && f.Content != "" })
 	return slices.EqualFunc(r.Files, earlier.Files, func(now, then File) bool {
 		return now.Content == then.Content || now.Name == bazelLockfile && mayBeUnreadable && hasEntries
@@ -129,7 +129,7 @@ func (r Record) HasPackagesOf(earlier Record, mayBeUnreadable bool) bool {
 }
 
 // FindUnreadable returns a file that keeps Bazel from answering, because it has a merge conflict or is cut off.
-func (r Record) FindUnreadable() string {
+func (r Baseline) FindUnreadable() string {
 	if name := r.FindConflict(r.Workspace); name != "" {
 		return name
 	}
@@ -141,7 +141,7 @@ func (r Record) FindUnreadable() string {
 }
 
 // LocksNothing reports whether a checkout has neither facts nor entries, as before its first lock.
-func (r Record) LocksNothing(checkout string) bool {
+func (r Baseline) LocksNothing(checkout string) bool {
 	for _, recorded := range r.Files {
 		if file, err := r.reread(checkout, recorded); err != nil || file.Content != "" {
 			return false
@@ -151,7 +151,7 @@ func (r Record) LocksNothing(checkout string) bool {
 }
 
 // FindConflict returns a file whose conflict markers keep with_mirror from starting.
-func (r Record) FindConflict(checkout string) string {
+func (r Baseline) FindConflict(checkout string) string {
 	for _, file := range slices.Concat(r.Files, []File{{Name: "MODULE.bazel"}}) {
 		if text, _ := os.ReadFile(filepath.Join(checkout, file.Name)); git.FindConflict(text) != nil {
 			return file.Name
@@ -161,7 +161,7 @@ func (r Record) FindConflict(checkout string) string {
 }
 
 // Advice says how to renew the shell in a checkout.
-func (r Record) Advice(checkout string) string {
+func (r Baseline) Advice(checkout string) string {
 	run := strings.TrimSpace("bazel run "+r.Flags) + " "
 	if r.IsBundle {
 		return "Export the bundle from this commit, and start its with_mirror again:\n    " + run + hub.Label("bundle") + " -- DIR"
@@ -178,7 +178,7 @@ func (r Record) Advice(checkout string) string {
 }
 
 // reread returns a file as a checkout has it. A missing file locks nothing.
-func (r Record) reread(checkout string, recorded File) (File, error) {
+func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	path := filepath.Join(checkout, recorded.Name)
 	if recorded.Bytes != "" {
 		if sum, _ := remember.SHA256(path); sum == recorded.Bytes {

@@ -37,7 +37,7 @@ func checkout(t *testing.T, dir string, changes files) string {
 	return dir
 }
 
-func record(t *testing.T) Record {
+func record(t *testing.T) Baseline {
 	r, err := Take(checkout(t, t.TempDir(), nil), extension, []string{"providers.json", "team/more.json"})
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestRescueCommandCanBePasted(t *testing.T) {
 
 func TestNothingToCompare(t *testing.T) {
 	r := record(t)
-	if err := (Record{}).Check(r.Workspace); err != nil {
+	if err := (Baseline{}).Check(r.Workspace); err != nil {
 		t.Errorf("without a record: %v", err)
 	}
 	if err := r.Check(checkout(t, r.Workspace, files{bazelLockfile: "", "providers.json": "", "team/more.json": ""})); err != nil {

@@ -31,8 +31,8 @@ const (
 	scratchPrefix = ".tfmirror-new-"
 )
 
-// stamp says which package a copy was served from.
-type stamp struct {
+// moduleStamp says which package a copy was served from.
+type moduleStamp struct {
 	Source  string        `json:"source"`
 	Version string        `json:"version,omitempty"`
 	Commit  string        `json:"commit,omitempty"`
@@ -51,12 +51,12 @@ type stamp struct {
 }
 
 // revision names the package for people.
-func (s stamp) revision() string {
+func (s moduleStamp) revision() string {
 	return cmp.Or(s.Version, fmt.Sprintf("%.12s", cmp.Or(s.Commit, s.Content)), "unverified")
 }
 
 // isOf also compares the commit, because the content hash has no modes. Early stamps have no commit.
-func (s stamp) isOf(p fact.ModulePackage) bool {
+func (s moduleStamp) isOf(p fact.ModulePackage) bool {
 	return s.Content == p.Content && (s.Commit == "" || s.Commit == p.Commit)
 }
 
@@ -69,9 +69,9 @@ type directory struct {
 
 	takeTurn func() // see turnAt; only a walk has it
 
-	found     []config.Record          // as the command has found modules.json
-	old       map[string]config.Record // by key, without those whose copies are being replaced
-	stamps    map[string]stamp         // by key
+	found     []config.ModuleEntry          // as the command has found modules.json
+	old       map[string]config.ModuleEntry // by key, without those whose copies are being replaced
+	stamps    map[string]moduleStamp        // by key
 	changes   []string
 	installed []string
 	warnings  []string
@@ -82,7 +82,7 @@ func modulesDir(dataDir string) string {
 }
 
 func openDirectory(l *Locked, dataDir string) *directory {
-	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.Record{}}
+	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.ModuleEntry{}}
 	d.spelled = modulesDir(dataDir)
 	d.path = fsutil.Absolute(d.root, d.spelled)
 	d.found, _ = config.ReadRecords(d.recordsFile()) // a damaged file is replaced
@@ -110,13 +110,13 @@ func (d *directory) noticeDownloads() {
 			isReplaced = len(d.copyOf(key).Compare(inplace.Fingerprint(clone)).Names()) == 0
 		}
 		if isReplaced {
-			d.stamps[key] = stamp{Files: s.Files, Next: s.Next}
+			d.stamps[key] = moduleStamp{Files: s.Files, Next: s.Next}
 		}
 	}
 }
 
 // packageOf returns what the calls that share a download have in common.
-func (d *directory) packageOf(record config.Record) string {
+func (d *directory) packageOf(record config.ModuleEntry) string {
 	source, _ := module.ParseSource(record.Source, d.locked.tool)
 	return source.Package + " " + record.Version
 }
@@ -145,7 +145,7 @@ func (d *directory) versionOf(key string, source module.Source) string {
 }
 
 // isServed reports whether a call has a copy of a package, edited or not.
-func (d *directory) isServed(call config.Record, pkg *stage.RemoteModule) bool {
+func (d *directory) isServed(call config.ModuleEntry, pkg *stage.RemoteModule) bool {
 	old := d.old[call.Key]
 	call.Dir = old.Dir
 	dir := fsutil.Absolute(d.root, old.Dir)
@@ -161,7 +161,7 @@ func (d *directory) isServed(call config.Record, pkg *stage.RemoteModule) bool {
 }
 
 // isCurrent is isServed for a copy that needs no closer look.
-func (d *directory) isCurrent(call config.Record, pkg *stage.RemoteModule) bool {
+func (d *directory) isCurrent(call config.ModuleEntry, pkg *stage.RemoteModule) bool {
 	return d.isServed(call, pkg) && d.isUntouched(d.old[call.Key], d.stamps[call.Key]) && d.loadsLockedFiles(call.Key)
 }
 

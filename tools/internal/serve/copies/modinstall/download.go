@@ -27,7 +27,7 @@ func (d *directory) isDownload(key string) bool {
 // withDownload returns the stamp of a copy that is about to be replaced. It adds the files of the tool's download, or fileset() would find
 // a data file that the locked package lacks. After a change of the source or version, or without a record, that is every file: the tool
 // would delete them all.
-func (d *directory) withDownload(ctx context.Context, wanted config.Record, pkg *stage.RemoteModule) stamp {
+func (d *directory) withDownload(ctx context.Context, wanted config.ModuleEntry, pkg *stage.RemoteModule) moduleStamp {
 	if found, isStamped := d.stamps[wanted.Key]; isStamped && !d.isDownload(wanted.Key) {
 		return found
 	}
@@ -42,7 +42,7 @@ func (d *directory) withDownload(ctx context.Context, wanted config.Record, pkg 
 		files[name] = UnknownContent
 	}
 	maps.Copy(files, d.stamps[wanted.Key].Files)
-	return stamp{Files: files}
+	return moduleStamp{Files: files}
 }
 
 // committedFiles lists the commit that the tool has downloaded for a call. Of several calls of one package, only the first gets a .git.

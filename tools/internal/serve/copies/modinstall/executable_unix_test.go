@@ -65,7 +65,7 @@ func TestScriptBecomesExecutableAgain(t *testing.T) {
 		"apply FILE": func(b *bed) {
 			records, err := config.ReadRecords(b.path(".terraform/modules/modules.json"))
 			b.must(err)
-			plan := planmark.Plan{Records: map[string]config.Record{}}
+			plan := planmark.Plan{Records: map[string]config.ModuleEntry{}}
 			for _, r := range records {
 				plan.Records[r.Key] = r
 			}

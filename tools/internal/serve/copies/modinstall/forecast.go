@@ -30,7 +30,7 @@ func (l *Locked) Forecast(c Command, facts fact.Facts) *Forecast {
 func (f *Forecast) Options(o config.Options) config.Options {
 	o.Tests = o.Tests && o.TestDir == "" // a RemoteCall does not say that it is in such a test, which has its own versions
 	o.Remote = f.visit
-	o.Install = func(call config.Call) (config.Record, bool) {
+	o.Install = func(call config.Call) (config.ModuleEntry, bool) {
 		record, target := f.dir.linkOf(call)
 		record.Dir = fsutil.Relative(f.dir.root, call.Source)
 		return record, target != ""

@@ -97,9 +97,9 @@ func (l *Locked) needsDownload(from string) (isRemote bool) {
 	if !fsutil.Exists(dir) {
 		return true
 	}
-	config.Follow(dir, config.Options{Tool: l.tool, Install: func(config.Call) (config.Record, bool) {
+	config.Follow(dir, config.Options{Tool: l.tool, Install: func(config.Call) (config.ModuleEntry, bool) {
 		isRemote = true
-		return config.Record{}, false
+		return config.ModuleEntry{}, false
 	}})
 	return isRemote
 }
@@ -120,7 +120,7 @@ type walk struct {
 	target      *TargetRun     // set for InstallForTarget
 
 	// follow reads the configuration, and calls install for each remote call.
-	follow func(install func(config.Call) (config.Record, bool)) []config.Record
+	follow func(install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry
 
 	dir      *directory
 	outcomes map[config.Call]outcome // so that each call is served in only one pass
@@ -130,7 +130,7 @@ type walk struct {
 // pass is what one reading of the configuration has found.
 type pass struct {
 	batch    batch
-	served   []config.Record
+	served   []config.ModuleEntry
 	calls    []records.Call
 	unlocked []unlockedCall
 	failures []error
@@ -142,7 +142,7 @@ var errQueued = errors.New("the copy is about to be replaced")
 func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	root := w.locked.place.Dir
 	if w.target == nil { // which has a lease
-		w.follow = func(install func(config.Call) (config.Record, bool)) []config.Record {
+		w.follow = func(install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry {
 			return w.locked.follow(c, install)
 		}
 		if release, err := fsutil.Lock(ctx, root, func() {}); err == nil { // the tool also works where files cannot be locked
@@ -187,11 +187,11 @@ func turnAt(ctx context.Context, modules string) (take, end func()) {
 
 // serveAll returns the records of all calls. A pass stops at the copies that need replacing, and replaces them together. The next pass
 // then finds the calls in those copies, and the last one sees the whole configuration.
-func (w *walk) serveAll(ctx context.Context) []config.Record {
+func (w *walk) serveAll(ctx context.Context) []config.ModuleEntry {
 	w.outcomes = map[config.Call]outcome{}
 	for {
 		w.pass = pass{batch: batch{unpacked: map[fact.ModulePackage]inplace.Package{}, failed: map[fact.ModulePackage]error{}}}
-		records := w.follow(func(call config.Call) (config.Record, bool) { return w.visit(ctx, call) })
+		records := w.follow(func(call config.Call) (config.ModuleEntry, bool) { return w.visit(ctx, call) })
 		maps.Copy(w.outcomes, w.dir.replaceAll(w.batch))
 		w.dir.removeScratch()
 		if len(w.batch.replacements) == 0 {
@@ -201,14 +201,14 @@ func (w *walk) serveAll(ctx context.Context) []config.Record {
 }
 
 // follow calls install for each remote call of the directory, as init would.
-func (l *Locked) follow(c Command, install func(config.Call) (config.Record, bool)) []config.Record {
+func (l *Locked) follow(c Command, install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry {
 	return config.Follow(l.place.Dir, config.Options{
 		Tool: l.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: install,
 	})
 }
 
 // parseCall returns the source of a call, or why the call is left to the tool.
-func (l *Locked) parseCall(call config.Call, served []config.Record) (module.Source, error) {
+func (l *Locked) parseCall(call config.Call, served []config.ModuleEntry) (module.Source, error) {
 	source, err := stage.ParseCall(call, l.tool, served)
 	if err == nil && l.ComparesText {
 		err = source.CheckText(call.Source, call.UncleanPath)
@@ -216,7 +216,7 @@ func (l *Locked) parseCall(call config.Call, served []config.Record) (module.Sou
 	return source, err
 }
 
-func (w *walk) visit(ctx context.Context, call config.Call) (config.Record, bool) {
+func (w *walk) visit(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if w.plan != nil {
 		return w.visitForPlan(ctx, call)
 	}
@@ -236,7 +236,7 @@ func (w *walk) visit(ctx context.Context, call config.Call) (config.Record, bool
 	}
 	if err != nil {
 		w.unlocked = append(w.unlocked, unlockedCall{call: call, why: err})
-		return config.Record{}, false
+		return config.ModuleEntry{}, false
 	}
 	w.calls = append(w.calls, w.locked.callOf(call, source))
 	record, err := w.serveOnce(ctx, call, source)
@@ -257,7 +257,7 @@ func atCall(call config.Call, err error) error {
 	return fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err)
 }
 
-func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.Source) (config.Record, error) {
+func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.Source) (config.ModuleEntry, error) {
 	o, isKnown := w.outcomes[call]
 	if !isKnown {
 		o.record, o.err = w.serve(ctx, call, source)
@@ -266,13 +266,13 @@ func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.So
 	return o.record, o.err
 }
 
-func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.Record, error) {
+func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.ModuleEntry, error) {
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
 	if err != nil && w.keepsCopies && w.locked.Check() != nil && w.dir.satisfies(call, source) {
 		return w.dir.old[call.Key], nil
 	}
 	if err != nil {
-		return config.Record{}, err
+		return config.ModuleEntry{}, err
 	}
 	w.listExecutable(call.Key, chosen.pkg)
 	if w.target != nil || w.keepsCopies { // which keep a copy without comparing all of its files
@@ -287,7 +287,7 @@ func (w *walk) serve(ctx context.Context, call config.Call, source module.Source
 	if chosen.warning != "" {
 		w.dir.warn("%s", chosen.warning)
 	}
-	record := config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
+	record := config.ModuleEntry{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
 	if w.isRefresh && w.dir.isCurrent(record, chosen.pkg) {
 		return w.dir.old[call.Key], nil
 	}

@@ -16,7 +16,7 @@ import (
 // and would then download the modules that it calls, so the link is served too.
 
 // linkOf returns the record of such a call, and the target of its link. The target is empty for any other call.
-func (d *directory) linkOf(call config.Call) (record config.Record, target string) {
+func (d *directory) linkOf(call config.Call) (record config.ModuleEntry, target string) {
 	if d.locked.ComparesText { // it would replace the link, and download the modules below it
 		return record, ""
 	}
@@ -28,7 +28,7 @@ func (d *directory) linkOf(call config.Call) (record config.Record, target strin
 		return record, ""
 	}
 	target, subdir, _ := strings.Cut(call.Source, "//")
-	record = config.Record{Key: call.Key, Source: "file://" + target, Dir: filepath.ToSlash(filepath.Join(d.spelled, call.Key, subdir))}
+	record = config.ModuleEntry{Key: call.Key, Source: "file://" + target, Dir: filepath.ToSlash(filepath.Join(d.spelled, call.Key, subdir))}
 	if subdir != "" {
 		record.Source += "//" + path.Clean(subdir)
 	}

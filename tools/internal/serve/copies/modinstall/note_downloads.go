@@ -34,7 +34,7 @@ func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish fun
 				continue
 			}
 			if d.isDownload(key) && !slices.ContainsFunc(entriesOf(dir), isOld) {
-				d.stamps[key] = stamp{Files: inplace.Fingerprint(dir)}
+				d.stamps[key] = moduleStamp{Files: inplace.Fingerprint(dir)}
 				isChanged = true
 			}
 		}

@@ -51,7 +51,7 @@ func TestOldTerraformKeepsItsOwnRecords(t *testing.T) {
 	b.write("main.tf", call("app", "./app/", "")+call("net", net, "1.0.0"))
 	b.write("app/main.tf", "")
 	b.write(".terraform/modules/net/main.tf", "")
-	b.write(".terraform/modules/modules.json", string(stage.FormatRecords([]config.Record{
+	b.write(".terraform/modules/modules.json", string(stage.FormatRecords([]config.ModuleEntry{
 		{Key: "app", Source: "./app/", Dir: "app"}, {Key: "net", Source: net, Version: "1.0.0", Dir: ".terraform/modules/net"},
 	})))
 	locked := b.in(".")

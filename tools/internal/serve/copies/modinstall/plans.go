@@ -26,7 +26,7 @@ var ErrPlanOutdated = errors.New("a module has changed since the plan was saved"
 // It is nil if no copy has been served. c tells which copies the plan uses, since there are others for tests and removed calls.
 func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func() map[string]planmark.Package) {
 	d := openDirectory(l, dataDir)
-	if maps.DeleteFunc(d.stamps, func(_ string, s stamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
+	if maps.DeleteFunc(d.stamps, func(_ string, s moduleStamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
 		return nil
 	}
 	return func() map[string]planmark.Package {
@@ -64,7 +64,7 @@ func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) 
 }
 
 // visitForPlan is visit for FollowPlan. Whatever the lock has for the other calls does not concern the plan.
-func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.Record, bool) {
+func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if o, isKnown := w.outcomes[call]; isKnown {
 		w.failures = append(w.failures, o.err)
 		return o.record, o.err == nil
@@ -78,7 +78,7 @@ func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.Recor
 	if err != nil {
 		return old, isInstalled
 	}
-	record := config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
+	record := config.ModuleEntry{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}
 	if !w.dir.isPlanned(*w.plan, call.Key, record, chosen.pkg.Package.Content) {
 		return old, isInstalled
 	}
@@ -114,7 +114,7 @@ func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
 		ErrPlanOutdated, strings.Join(changes, "\n"), planmark.Advice)
 }
 
-func releaseOf(r config.Record) string {
+func releaseOf(r config.ModuleEntry) string {
 	return cmp.Or(r.Version, module.Shown(r.Source), "incomplete")
 }
 
@@ -126,7 +126,7 @@ func (d *directory) keysOf(plan planmark.Plan) []string {
 }
 
 // isPlanned reports whether a package will do for a call of a plan. Its content is empty if the tool has downloaded it.
-func (d *directory) isPlanned(plan planmark.Plan, key string, found config.Record, content string) bool {
+func (d *directory) isPlanned(plan planmark.Plan, key string, found config.ModuleEntry, content string) bool {
 	planned, marked := plan.Records[key], plan.Modules[key].Content
 	switch {
 	case marked != "" && content != "":

@@ -20,11 +20,11 @@ func (d *directory) recordsFile() string {
 
 // save writes the stamps, and the records of the calls that were followed. Like the tool, it keeps the records of other calls, unless
 // a module above them has been replaced.
-func (d *directory) save(followed []config.Record) error {
+func (d *directory) save(followed []config.ModuleEntry) error {
 	all := maps.Clone(d.old)
 	for _, r := range d.asToolRecords(followed) {
 		if old := d.old[r.Key]; old.Source != r.Source || old.Version != r.Version {
-			maps.DeleteFunc(all, func(key string, _ config.Record) bool { return strings.HasPrefix(key, r.Key+".") })
+			maps.DeleteFunc(all, func(key string, _ config.ModuleEntry) bool { return strings.HasPrefix(key, r.Key+".") })
 		}
 		all[r.Key] = r
 	}
@@ -38,13 +38,13 @@ func (d *directory) save(followed []config.Record) error {
 	return d.writeRecords(all)
 }
 
-func (d *directory) writeRecords(byKey map[string]config.Record) error {
-	called := slices.DeleteFunc(slices.Collect(maps.Values(byKey)), func(r config.Record) bool { return r.Key == "" })
+func (d *directory) writeRecords(byKey map[string]config.ModuleEntry) error {
+	called := slices.DeleteFunc(slices.Collect(maps.Values(byKey)), func(r config.ModuleEntry) bool { return r.Key == "" })
 	return fsutil.Write(d.recordsFile(), stage.FormatRecords(called), 0o644)
 }
 
 // asToolRecords returns the records of a configuration with the Dir and the Source that the tool gives each local call.
-func (d *directory) asToolRecords(followed []config.Record) []config.Record {
+func (d *directory) asToolRecords(followed []config.ModuleEntry) []config.ModuleEntry {
 	all := slices.Clone(followed)
 	for i, r := range all {
 		if config.IsLocal(r.Source) {
@@ -68,12 +68,12 @@ func RewritesSources(tool provider.Tool, version string) bool {
 // localSource returns the Source of a local call, given its Dir. Where that is absolute, as behind an absolute TF_DATA_DIR, OpenTofu may
 // replace the source in an installed module with the way to Dir. With any other Source, plan fails, and init downloads the modules below
 // the call. What the tool has recorded stays, because its version is unknown under tf.local.
-func (d *directory) localSource(parent string, r config.Record) string {
+func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	isInInstalled := filepath.IsAbs(parent) == filepath.IsAbs(d.spelled) && fsutil.IsWithin(d.spelled, parent)
 	if d.locked.tool != provider.OpenTofu || !filepath.IsAbs(r.Dir) || !isInInstalled {
 		return r.Source
 	}
-	isRewritten := func(old config.Record) bool {
+	isRewritten := func(old config.ModuleEntry) bool {
 		return old.Key == r.Key && old.Dir == r.Dir && old.Source != r.Source && config.IsLocal(old.Source)
 	}
 	if i := slices.IndexFunc(d.found, isRewritten); i >= 0 {
@@ -86,7 +86,7 @@ func (d *directory) localSource(parent string, r config.Record) string {
 }
 
 // parentDir returns the Dir of the module that has a call, given the records before it. The key of a test's call has dots of its own.
-func parentDir(key string, earlier []config.Record) string {
+func parentDir(key string, earlier []config.ModuleEntry) string {
 	for _, r := range slices.Backward(earlier) {
 		if name, isBelow := strings.CutPrefix(key, r.Key+"."); isBelow && !strings.Contains(name, ".") {
 			return r.Dir

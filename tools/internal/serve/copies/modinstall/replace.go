@@ -31,10 +31,10 @@ type batch struct {
 // replacement is a call whose copy is about to get a package.
 type replacement struct {
 	call     config.Call
-	record   config.Record
+	record   config.ModuleEntry
 	pkg      fact.ModulePackage
-	name     string // of the package, for people
-	previous stamp  // without its files
+	name     string      // of the package, for people
+	previous moduleStamp // without its files
 
 	// These are set only for a TargetRun.
 
@@ -44,13 +44,13 @@ type replacement struct {
 
 // outcome is what serving a call has led to.
 type outcome struct {
-	record config.Record
+	record config.ModuleEntry
 	err    error
 }
 
 // enqueue verifies the package of a call, and adds the call to a batch. It changes no copy.
 func (d *directory) enqueue(
-	ctx context.Context, b *batch, call config.Call, record config.Record, pkg *stage.RemoteModule, subdir string,
+	ctx context.Context, b *batch, call config.Call, record config.ModuleEntry, pkg *stage.RemoteModule, subdir string,
 ) error {
 	fresh, err := d.unpackOnce(b, pkg)
 	if err != nil {
@@ -71,7 +71,7 @@ func (d *directory) enqueue(
 		return err
 	}
 	d.stamps[record.Key] = found
-	previous := stamp{
+	previous := moduleStamp{
 		Source: d.old[record.Key].Source, Version: d.old[record.Key].Version, Commit: found.Commit, Content: found.Content,
 		SetAside: found.SetAside,
 	}
@@ -104,7 +104,7 @@ func (d *directory) replaceAll(b batch) map[config.Call]outcome {
 	for i, r := range b.replacements {
 		last[r.pkg] = i
 	}
-	// All new copies are written before the first is moved into place. By then their files are old enough for refill to index them.
+	// All new copies are written before the first is moved into place. By then their files are old enough for inplace to index them.
 	packages, failures := make([]inplace.Package, len(b.replacements)), make([]error, len(b.replacements))
 	for i, r := range b.replacements {
 		packages[i] = b.unpacked[r.pkg]
@@ -148,9 +148,9 @@ func (d *directory) unrecord(b batch) error {
 }
 
 // interimStamp has the files of both packages, since the command after a kill may want either, or a third.
-func (d *directory) interimStamp(key string, fresh inplace.Files) stamp {
+func (d *directory) interimStamp(key string, fresh inplace.Files) moduleStamp {
 	found := d.stamps[key]
-	s := stamp{Files: maps.Clone(fresh), Next: inplace.Files{}}
+	s := moduleStamp{Files: maps.Clone(fresh), Next: inplace.Files{}}
 	maps.Copy(s.Files, found.Files)
 	maps.Copy(s.Files, d.copyOf(key).Matching(found.Next)) // a killed command has already replaced these
 	for name, content := range fresh {
@@ -182,10 +182,10 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 		}
 	}
 	if len(kept) > 0 && r.previous.Content == "" { // they may have come with the tool's download, so nothing vouches for the copy
-		d.stamps[key] = stamp{Files: result.Files}
+		d.stamps[key] = moduleStamp{Files: result.Files}
 		return nil
 	}
-	current := stamp{
+	current := moduleStamp{
 		Source: r.record.Source, Version: r.record.Version, Commit: r.pkg.Commit, Content: r.pkg.Content,
 		Files: result.Files, Executable: fresh.Executable, Clone: cloneOf(files.Dir), Stat: d.statOf(r.record),
 	}
@@ -204,7 +204,7 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 }
 
 // hasMoved reports whether a copy had another package before. Of the tool's own download, only the version or the files can tell.
-func hasMoved(previous, current stamp, result inplace.Result) bool {
+func hasMoved(previous, current moduleStamp, result inplace.Result) bool {
 	switch {
 	case previous.Version != "" && previous.Version != current.Version:
 		return true

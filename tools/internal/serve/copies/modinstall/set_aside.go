@@ -18,7 +18,7 @@ type asideFile struct {
 }
 
 // withSetAside returns the files of a previous stamp, and those that its replacement has set aside.
-func (d *directory) withSetAside(previous, current stamp, result inplace.Result) []asideFile {
+func (d *directory) withSetAside(previous, current moduleStamp, result inplace.Result) []asideFile {
 	if len(result.SetAside) == 0 {
 		return previous.SetAside
 	}
@@ -51,6 +51,6 @@ func (d *directory) restoredSince(since time.Time, key string) inplace.Files {
 }
 
 // packageIn returns a digest, because a former source may have had a token.
-func (d *directory) packageIn(s stamp) string {
-	return digest.Of(d.packageOf(config.Record{Source: s.Source, Version: s.Version}))
+func (d *directory) packageIn(s moduleStamp) string {
+	return digest.Of(d.packageOf(config.ModuleEntry{Source: s.Source, Version: s.Version}))
 }

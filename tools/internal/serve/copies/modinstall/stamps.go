@@ -12,7 +12,7 @@ import (
 
 // storedStamp is a stamp as stampsFile has it.
 type storedStamp struct {
-	stamp
+	moduleStamp
 
 	// Like is the key of an earlier stamp whose Files and Executable this one shares. A hundred calls may lead into one large package.
 	Like string `json:"like,omitempty"`
@@ -37,13 +37,13 @@ func (p *parsedStamps) load(file string) map[string]storedStamp {
 
 // readStamps finds none in a damaged file. Stamps share their maps and slices, so clone those before a change.
 func (d *directory) readStamps() {
-	d.stamps = map[string]stamp{}
+	d.stamps = map[string]moduleStamp{}
 	stored := d.locked.stamps.load(filepath.Join(d.path, stampsFile))
 	for key, s := range stored {
 		if s.Like != "" {
 			s.Files, s.Executable = stored[s.Like].Files, stored[s.Like].Executable
 		}
-		d.stamps[key] = s.stamp
+		d.stamps[key] = s.moduleStamp
 	}
 	d.readTimes()
 }
@@ -52,7 +52,7 @@ func (d *directory) writeStamps() error {
 	stamps, stored := d.writeTimes(), map[string]storedStamp{}
 	firstWith := map[string]string{} // keys, by content
 	for _, key := range slices.Sorted(maps.Keys(stamps)) {
-		s := storedStamp{stamp: stamps[key]}
+		s := storedStamp{moduleStamp: stamps[key]}
 		if first, isKnown := firstWith[s.Content]; !isKnown {
 			firstWith[s.Content] = key
 		} else if s.Content != "" && s.hasFilesOf(stamps[first]) {
@@ -68,6 +68,6 @@ func (d *directory) writeStamps() error {
 }
 
 // hasFilesOf uses DeepEqual, which returns at once for a shared map, and tells a nil Executable from an empty one.
-func (s stamp) hasFilesOf(other stamp) bool {
+func (s moduleStamp) hasFilesOf(other moduleStamp) bool {
 	return reflect.DeepEqual(s.Executable, other.Executable) && reflect.DeepEqual(s.Files, other.Files)
 }

@@ -62,7 +62,7 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 	i := Installation{locked: l, omits: run.Omits, verified: map[string]string{}}
 	var errRead, errWalk error
 	w := walk{locked: l, target: &run}
-	w.follow = func(install func(config.Call) (config.Record, bool)) []config.Record {
+	w.follow = func(install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry {
 		o := run.Options
 		o.Tool, o.Records, o.Install = l.tool, true, install
 		if i.Config, errRead = config.Read(l.place.Dir, o); errRead != nil {
@@ -108,15 +108,17 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 }
 
 // leftToApply returns the installed record of a call, if the run must not and need not replace its copy.
-func (w *walk) leftToApply(call config.Call) (_ config.Record, isLeft bool) {
+func (w *walk) leftToApply(call config.Call) (_ config.ModuleEntry, isLeft bool) {
 	old, isInstalled := w.dir.old[call.Key]
 	return old, isInstalled && w.target != nil && w.target.UsesOnlyBackend && w.dir.checkUnused(call.Key) != nil
 }
 
 // serveTarget is serve for a TargetRun.
-func (w *walk) serveTarget(ctx context.Context, call config.Call, source module.Source, pkg *stage.RemoteModule) (config.Record, error) {
+func (w *walk) serveTarget(
+	ctx context.Context, call config.Call, source module.Source, pkg *stage.RemoteModule,
+) (config.ModuleEntry, error) {
 	d, run := w.dir, w.target
-	record := config.Record{Key: call.Key, Source: source.ForTool(), Version: pkg.Version}
+	record := config.ModuleEntry{Key: call.Key, Source: source.ForTool(), Version: pkg.Version}
 	if _, isOfPlan := run.Applied.Records[call.Key]; isOfPlan && !d.isPlanned(run.Applied, call.Key, record, pkg.Package.Content) {
 		return record, fmt.Errorf("%w, so its scripts and data files may differ. It is %s.\n%s",
 			ErrPlanOutdated, d.nameOf(pkg), planmark.Advice)
@@ -130,7 +132,7 @@ func (w *walk) serveTarget(ctx context.Context, call config.Call, source module.
 	}
 	isUnknown := d.isDownload(call.Key) && d.old[call.Key].Source == record.Source && d.old[call.Key].Version == record.Version
 	if earlier, isKnown := run.Earlier[call.Key]; isKnown && d.isDownload(call.Key) {
-		d.stamps[call.Key] = stamp{Files: earlier.Files}
+		d.stamps[call.Key] = moduleStamp{Files: earlier.Files}
 		isUnknown = isUnknown && earlier.Content == pkg.Package.Content
 	}
 	if err := d.enqueue(ctx, &w.batch, call, record, pkg, source.Subdir); err != nil {

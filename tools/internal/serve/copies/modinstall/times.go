@@ -13,7 +13,9 @@ import (
 // file below it. So they are stored in the name of an empty directory, STAMP_STAT_DATA, which fileset() does not return.
 const timesDir = ".tfmirror-times"
 
-func (s stamp) timesID(key string) string { return digest.Of(key, s.Source, s.Version, s.Content) }
+func (s moduleStamp) timesID(key string) string {
+	return digest.Of(key, s.Source, s.Version, s.Content)
+}
 
 // readTimes completes the stamps. An earlier release has written both values into the stamps' file.
 func (d *directory) readTimes() {
@@ -32,7 +34,7 @@ func (d *directory) readTimes() {
 }
 
 // writeTimes returns the stamps without the values that it has stored. It ignores errors, since a copy without them is only hashed again.
-func (d *directory) writeTimes() map[string]stamp {
+func (d *directory) writeTimes() map[string]moduleStamp {
 	stamps, names := maps.Clone(d.stamps), map[string]bool{}
 	for key, s := range stamps {
 		if s.Stat != "" {

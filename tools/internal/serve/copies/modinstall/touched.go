@@ -18,13 +18,13 @@ import (
 // Only init and get compare every file of a copy. Before another command, this file decides from the configuration whether that is due.
 
 // isUntouched reports whether the configuration of a call has the times of its stamp.
-func (d *directory) isUntouched(record config.Record, s stamp) bool {
+func (d *directory) isUntouched(record config.ModuleEntry, s moduleStamp) bool {
 	return s.Stat == d.statOf(record) || s.Stat == d.statOfPackage(record, s.Files)
 }
 
 // statOf tells that the configuration files of a called module have been touched, even if their content is the same. The bare tool leaves
 // no other trace when it downloads an archive again. The package's other modules do not count, since it may have hundreds.
-func (d *directory) statOf(record config.Record) string {
+func (d *directory) statOf(record config.ModuleEntry) string {
 	dir, stats := fsutil.Absolute(d.root, record.Dir), map[string]string{}
 	names := d.configurationIn(dir)
 	for _, name := range names {
@@ -47,7 +47,7 @@ func (d *directory) configurationIn(dir string) (names []string) {
 
 // statOfPackage is statOf as earlier releases have stored it, until the next init. Without it, their copies would look touched, and a plan
 // would have to restore missing data files, even offline or in a read-only image.
-func (d *directory) statOfPackage(record config.Record, files inplace.Files) string {
+func (d *directory) statOfPackage(record config.ModuleEntry, files inplace.Files) string {
 	stats := map[string]string{}
 	for name := range files {
 		if d.isConfiguration(name) {

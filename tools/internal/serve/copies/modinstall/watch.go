@@ -17,7 +17,7 @@ import (
 type Watch struct {
 	locked     *Locked
 	dir        *directory
-	served     []config.Record
+	served     []config.ModuleEntry
 	left       []string                // the keys of the calls that are left to the tool
 	unverified map[string]unlockedCall // by key
 	calls      []records.Call
@@ -31,7 +31,7 @@ func (l *Locked) Watch(dataDir string) *Watch {
 }
 
 // Installed is a config.Options.Install that returns what modules.json has.
-func (w *Watch) Installed(call config.Call) (config.Record, bool) {
+func (w *Watch) Installed(call config.Call) (config.ModuleEntry, bool) {
 	if !w.isLeft(call.Key) {
 		w.check(call)
 	}
@@ -69,7 +69,7 @@ func (w *Watch) check(call config.Call) {
 		w.left = append(w.left, call.Key)
 	case err != nil, chosen.warning != "": // Refresh reports it
 		w.isOutdated = true
-	case w.dir.isCurrent(config.Record{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}, chosen.pkg):
+	case w.dir.isCurrent(config.ModuleEntry{Key: call.Key, Source: source.ForTool(), Version: chosen.pkg.Version}, chosen.pkg):
 		w.served = append(w.served, w.dir.old[call.Key])
 	default:
 		w.isOutdated = true
@@ -77,11 +77,11 @@ func (w *Watch) check(call config.Call) {
 }
 
 // IsOutdated reports whether the directory needs Refresh, given the records of the configuration that was read.
-func (w *Watch) IsOutdated(records []config.Record) bool {
+func (w *Watch) IsOutdated(records []config.ModuleEntry) bool {
 	if w.locked.ComparesText { // it has recorded local calls as written, and asks for init if one is new
 		return w.isOutdated
 	}
-	isNewCall := func(r config.Record) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
+	isNewCall := func(r config.ModuleEntry) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
 	return w.isOutdated || slices.ContainsFunc(w.dir.asToolRecords(records), isNewCall)
 }
 

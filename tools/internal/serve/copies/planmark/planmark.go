@@ -61,8 +61,8 @@ type Package struct {
 // Plan is what a plan file tells of its modules.
 type Plan struct {
 	Mark
-	Records map[string]config.Record // of the remote modules, by key; without sources if the plan is encrypted
-	Saved   time.Time                // of the file
+	Records map[string]config.ModuleEntry // of the remote modules, by key; without sources if the plan is encrypted
+	Saved   time.Time                     // of the file
 
 	file        string
 	isEncrypted bool
@@ -74,17 +74,17 @@ func Read(file string) Plan {
 	if err != nil {
 		return Plan{}
 	}
-	p := Plan{Records: map[string]config.Record{}, Saved: info.ModTime(), file: file, isEncrypted: tfcli.IsEncryptedPlan(file)}
+	p := Plan{Records: map[string]config.ModuleEntry{}, Saved: info.ModTime(), file: file, isEncrypted: tfcli.IsEncryptedPlan(file)}
 	tfcli.ReadFromPlan(file, markMember, &p.Mark)
 	if p.isEncrypted {
 		for key, pkg := range p.Modules {
 			if pkg.Dir != "" {
-				p.Records[key] = config.Record{Key: key, Version: pkg.Version, Dir: pkg.Dir}
+				p.Records[key] = config.ModuleEntry{Key: key, Version: pkg.Version, Dir: pkg.Dir}
 			}
 		}
 		return p
 	}
-	var records []config.Record
+	var records []config.ModuleEntry
 	if !tfcli.ReadFromPlan(file, recordsMember, &records) {
 		return Plan{}
 	}

@@ -99,7 +99,7 @@ func (c Cache) check(ctx context.Context, unit terragrunt.Unit, dir, top string,
 		return err
 	}
 	found.form = found.foundForm()
-	verify := func(found unitCopy, old stamp, fresh string) error { return found.verify(old, fresh, unit) }
+	verify := func(found unitCopy, old unitStamp, fresh string) error { return found.verify(old, fresh, unit) }
 	if err := found.unlessCurrent(ctx, verify); err != nil {
 		return err
 	}
@@ -112,12 +112,12 @@ func isDownload(top string) bool {
 }
 
 // verify is for a copy that the shim has not filled.
-func (c unitCopy) verify(old stamp, fresh string, unit terragrunt.Unit) error {
+func (c unitCopy) verify(old unitStamp, fresh string, unit terragrunt.Unit) error {
 	pkg := inplace.Unpacked(fresh)
 	c, unprepared := c.asPrepared(old, fresh, filepath.Dir(unit.File))
 	difference := c.rules(fresh, slices.Sorted(maps.Keys(old.Files))).Compare(pkg.Files) // a second download removes no file of the first
 	// Terragrunt may have just downloaded, so the stamp explains no edit.
-	c.packed = c.packedFiles(stamp{}, difference.Edited)
+	c.packed = c.packedFiles(unitStamp{}, difference.Edited)
 	difference.Edited = without(difference.Edited, c.packed)
 	names := difference.Names()
 	if mayHaveDownloadHook(unit) { // it does not run again, and a plan without its work could destroy resources

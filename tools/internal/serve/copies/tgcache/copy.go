@@ -38,8 +38,8 @@ func IsUnitsWorkingDir(dir string) bool {
 	return hasTopManifest || fsutil.Exists(filepath.Join(dir, initMarker))
 }
 
-// stamp says which package a copy has.
-type stamp struct {
+// unitStamp says which package a copy has.
+type unitStamp struct {
 	Source      string        `json:"source"`
 	Content     string        `json:"content"` // empty while the files are being replaced
 	Files       inplace.Files `json:"files"`
@@ -50,7 +50,7 @@ type stamp struct {
 	Form        form          `json:"form,omitempty"`
 }
 
-func (s stamp) isOf(p fact.ModulePackage) bool {
+func (s unitStamp) isOf(p fact.ModulePackage) bool {
 	return s.Content == p.Content && (s.Subdir == nil || *s.Subdir == p.Subdir)
 }
 
@@ -85,9 +85,9 @@ func (c unitCopy) beside(name string) string {
 
 func (c unitCopy) stampFile() string { return c.beside(c.source.urlHash + ".json") }
 
-func (c unitCopy) readStamp() (s stamp) {
+func (c unitCopy) readStamp() (s unitStamp) {
 	if !fsutil.LoadJSON(c.stampFile(), &s) {
-		return stamp{}
+		return unitStamp{}
 	}
 	return s
 }
@@ -103,20 +103,20 @@ func (c unitCopy) isKept() bool {
 	return hasCode && c.hasVersion() && !c.wasKilled(c.readStamp())
 }
 
-func (c unitCopy) wasKilled(s stamp) bool { return s.Content == "" && fsutil.Exists(c.stampFile()) }
+func (c unitCopy) wasKilled(s unitStamp) bool { return s.Content == "" && fsutil.Exists(c.stampFile()) }
 
 // isCurrent compares no files, since hooks and init edit them.
-func (c unitCopy) isCurrent(s stamp) bool { return c.isVouchedBy(s) && c.fits(s) }
+func (c unitCopy) isCurrent(s unitStamp) bool { return c.isVouchedBy(s) && c.fits(s) }
 
 // isVouchedBy reports whether Terragrunt has downloaded nothing since a stamp was written.
-func (c unitCopy) isVouchedBy(s stamp) bool {
+func (c unitCopy) isVouchedBy(s unitStamp) bool {
 	info, err := os.Stat(c.path(versionFile))
 	return err == nil && info.ModTime().Unix() == s.VersionTime
 }
 
 // fits reports whether a stamp is for the locked package, and Terragrunt itself will follow all changes of the unit. It does not
 // restore a file that the unit has stopped replacing, or delete one that is no longer generated.
-func (c unitCopy) fits(s stamp) bool {
+func (c unitCopy) fits(s unitStamp) bool {
 	if !s.isOf(c.source.pkg.Package) || s.Source != c.source.String() || cmp.Or(s.Form, plain) != cmp.Or(c.form, plain) {
 		return false
 	}
@@ -139,7 +139,7 @@ func (c unitCopy) isCopied(name string) bool {
 }
 
 // unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
-func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old stamp, fresh string) error) error {
+func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old unitStamp, fresh string) error) error {
 	if s := c.readStamp(); c.isCurrent(s) && s.Form == c.form && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
 		c.restoreExecutable(s)
 		return nil
@@ -177,7 +177,7 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old s
 }
 
 // refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
-func (c unitCopy) refill(old stamp, fresh string) error {
+func (c unitCopy) refill(old unitStamp, fresh string) error {
 	files, pkg := c.rules(fresh, old.Own), inplace.Unpacked(fresh)
 	deletable := maps.Clone(old.Files)
 	maps.DeleteFunc(deletable, func(name, _ string) bool {
@@ -214,7 +214,7 @@ func (c unitCopy) withCure(err error) error {
 }
 
 // prepare does what must hold even if the replacement is killed.
-func (c unitCopy) prepare(old stamp) error {
+func (c unitCopy) prepare(old unitStamp) error {
 	old.Content = ""
 	if err := fsutil.SavePublicJSON(c.stampFile(), old); err != nil {
 		return err
@@ -250,7 +250,9 @@ func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
 	if err := os.Chtimes(c.path(versionFile), past, past); err != nil {
 		return err
 	}
-	s := stamp{Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: pkg.Files, Executable: pkg.Executable, Own: formerOwn}
+	s := unitStamp{
+		Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: pkg.Files, Executable: pkg.Executable, Own: formerOwn,
+	}
 	s.Subdir = &c.source.pkg.Package.Subdir
 	if len(c.ofHook) == 0 { // otherwise each command compares the copy, and warns
 		s.VersionTime = past.Unix()
@@ -260,13 +262,13 @@ func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
 }
 
 // restoreExecutable is for a copy that has lost its modes, as the artifact of a CI job does. Terragrunt itself would accept that copy.
-func (c unitCopy) restoreExecutable(s stamp) {
+func (c unitCopy) restoreExecutable(s unitStamp) {
 	if err := (inplace.Copy{Dir: c.top, IsOwn: c.own.has}).RestoreExecutable(s.Executable); err != nil {
 		c.cache.say(printer.Warning, "%s: cannot make the scripts of its source executable again: %v", c.unit, err)
 	}
 }
 
-func (c unitCopy) saveStamp(s stamp) error {
+func (c unitCopy) saveStamp(s unitStamp) error {
 	s.Own, s.Form = c.own.addedTo(s.Own), c.form
 	return fsutil.SavePublicJSON(c.stampFile(), s)
 }

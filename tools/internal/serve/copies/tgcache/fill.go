@@ -155,7 +155,7 @@ func (c unitCopy) leaveUnfilled(cause error) error {
 }
 
 // fill asks for no init in a copy that has only lost its times, as the artifact of a CI job does.
-func (c unitCopy) fill(old stamp, fresh string) error {
+func (c unitCopy) fill(old unitStamp, fresh string) error {
 	if err := c.hold(); err != nil {
 		return err
 	}

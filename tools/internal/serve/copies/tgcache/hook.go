@@ -33,7 +33,7 @@ func mayHaveDownloadHook(unit terragrunt.Unit) bool { return mayHaveHook(unit, d
 // judgeRefill comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
 // replaces the files in names. Terragrunt may have to download on every run, so the command continues if the refill only exchanges the
 // files of one revision for those of another. unprepared are the files that Terragrunt would have treated differently in the locked one.
-func (c unitCopy) judgeRefill(unit terragrunt.Unit, old stamp, fresh string, names, unprepared []string) error {
+func (c unitCopy) judgeRefill(unit terragrunt.Unit, old unitStamp, fresh string, names, unprepared []string) error {
 	stop := func(names ...[]string) error {
 		return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If Terragrunt must "+
 			"download it, as for a Git filter, set the source's ref to the locked commit, and let no hook change its files before init",
@@ -59,7 +59,7 @@ func (c unitCopy) judgeRefill(unit terragrunt.Unit, old stamp, fresh string, nam
 }
 
 // addedFiles returns those files of the copy that neither a source nor the unit explains.
-func (c unitCopy) addedFiles(old stamp, fresh string) []string {
+func (c unitCopy) addedFiles(old unitStamp, fresh string) []string {
 	isOwn := c.rules(fresh, nil).IsOwn
 	return slices.DeleteFunc(fsutil.ListFiles(c.top), func(name string) bool {
 		_, isDownloaded := c.clone[name]
@@ -69,7 +69,7 @@ func (c unitCopy) addedFiles(old stamp, fresh string) []string {
 }
 
 // touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
-func (c unitCopy) touchedByHook(old stamp, difference inplace.Difference) []string {
+func (c unitCopy) touchedByHook(old unitStamp, difference inplace.Difference) []string {
 	names := difference.Names()
 	if c.wasKilled(old) { // that refill had found no edits
 		names = difference.Extra

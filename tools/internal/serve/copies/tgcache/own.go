@@ -44,7 +44,7 @@ func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 
 // asPrepared returns the copy with the own files that Terragrunt has really put there, which a forecast from the unit's directory cannot
 // tell. It also returns the files of a download that have kept Terragrunt from generating one, which the package in fresh would not have.
-func (c unitCopy) asPrepared(old stamp, fresh, unitDir string) (_ unitCopy, ungenerated []string) {
+func (c unitCopy) asPrepared(old unitStamp, fresh, unitDir string) (_ unitCopy, ungenerated []string) {
 	c.isPrepared, c.own.files = true, maps.Clone(c.own.files)
 	unchanged := inplace.Copy{Dir: c.top}.Matching(old.Files)
 	for _, name := range fsutil.ListFiles(c.top) {

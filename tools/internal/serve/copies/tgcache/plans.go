@@ -46,7 +46,7 @@ func (c unitCopy) planOf(command Command, dir string) savedPlan {
 
 // hasCurrentPlan reports whether the mark of the plan names the locked source.
 func (c unitCopy) hasCurrentPlan() bool {
-	planned := stamp{Content: c.plan.source.Content, Subdir: c.plan.source.Subdir}
+	planned := unitStamp{Content: c.plan.source.Content, Subdir: c.plan.source.Subdir}
 	return planned.Content != "" && planned.isOf(c.source.pkg.Package)
 }
 
@@ -74,7 +74,7 @@ func errOtherSource(planned planmark.Package, found string) error {
 
 // packedFiles returns the edited data files that may stay in a copy for which no stamp vouches, as after a CI artifact has lost its times.
 // A plan may have packed them, and its apply would otherwise upload what the source has committed.
-func (c unitCopy) packedFiles(old stamp, edited []string) []string {
+func (c unitCopy) packedFiles(old unitStamp, edited []string) []string {
 	var ofPlan inplace.Files
 	if c.hasCurrentPlan() {
 		ofPlan = inplace.Copy{Dir: c.top}.Matching(c.plan.source.Rewritten)
@@ -93,7 +93,7 @@ func (c unitCopy) isFromGit() bool { return strings.HasPrefix(c.source.pkg.Sourc
 
 // checkRestoring returns ErrPlanOutdated if a refill would undo edits on which a plan may depend. A mark lacks those
 // that came after the tool had ended, as from a hook.
-func (c unitCopy) checkRestoring(old stamp, edited []string) error {
+func (c unitCopy) checkRestoring(old unitStamp, edited []string) error {
 	edited = slices.DeleteFunc(without(edited, old.Own), c.isLoaded) // the plan has its own configuration
 	mayHaveLostTimes := old.isOf(c.source.pkg.Package) && !c.isVouchedBy(old)
 	canTellEdits := c.isFromGit() && !c.source.isStored() // see packedFiles

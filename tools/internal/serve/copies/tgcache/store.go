@@ -79,7 +79,7 @@ func (c unitCopy) notePlans(isUsersInit bool) error {
 
 // refusePlansOfOtherFiles comes before a refill. If a copy without a stamp differs from the package, a saved plan may depend on what
 // differs. A variable file that a hook has added is harmless, because the plan has its values.
-func (c unitCopy) refusePlansOfOtherFiles(old stamp, fresh string) error {
+func (c unitCopy) refusePlansOfOtherFiles(old unitStamp, fresh string) error {
 	if !c.source.isStored() || old.Source != "" || !c.hasVersion() {
 		return nil
 	}

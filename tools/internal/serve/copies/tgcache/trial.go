@@ -26,7 +26,7 @@ func (c unitCopy) beginTrial() error {
 }
 
 // endTrial comes before the copy gets its locked package. old is the last stamp.
-func (c unitCopy) endTrial(ctx context.Context, old stamp) (err error) {
+func (c unitCopy) endTrial(ctx context.Context, old unitStamp) (err error) {
 	hasOtherRef := c.isFromGit() && isDownload(c.top) && !c.hasVersion() && !c.isVouchedBy(old)
 	hasHistory := c.downloadedForm() == plain && !fsutil.Exists(c.path(".git/shallow"))
 	switch tried := fsutil.Load(c.triedFile()); {

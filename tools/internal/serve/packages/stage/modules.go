@@ -22,7 +22,7 @@ const DataFolder = ".terraform"
 const LockFile = ".terraform.lock.hcl"
 
 // ParseCall returns the source of a call, or why no package can be installed for it below the installed ones.
-func ParseCall(call config.Call, tool provider.Tool, installed []config.Record) (source module.Source, err error) {
+func ParseCall(call config.Call, tool provider.Tool, installed []config.ModuleEntry) (source module.Source, err error) {
 	if call.Source == "" && call.Function != "" {
 		return source, errors.New("the module is not locked: " + call.FunctionAdvice())
 	}
@@ -43,8 +43,8 @@ func ParseCall(call config.Call, tool provider.Tool, installed []config.Record) 
 }
 
 // isCalledBy reports whether a call is below one of the same source, in a version that the call allows.
-func isCalledBy(source module.Source, call config.Call, installed []config.Record) bool {
-	return slices.ContainsFunc(installed, func(r config.Record) bool {
+func isCalledBy(source module.Source, call config.Call, installed []config.ModuleEntry) bool {
+	return slices.ContainsFunc(installed, func(r config.ModuleEntry) bool {
 		return r.Source == source.ForTool() && strings.HasPrefix(call.Key, r.Key+".") &&
 			(r.Version == "" || moduleRequirement(source.Package, strings.TrimSpace(call.Version)).Allows(r.Version))
 	})
@@ -70,9 +70,9 @@ func ModuleTag(source module.Source, constraint string, tool provider.Tool) stri
 }
 
 // FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).
-func FormatRecords(records []config.Record) []byte {
-	all := append([]config.Record{{Dir: "."}}, records...)
-	slices.SortFunc(all, func(a, b config.Record) int { return strings.Compare(a.Key, b.Key) })
+func FormatRecords(records []config.ModuleEntry) []byte {
+	all := append([]config.ModuleEntry{{Dir: "."}}, records...)
+	slices.SortFunc(all, func(a, b config.ModuleEntry) int { return strings.Compare(a.Key, b.Key) })
 	text, _ := json.Marshal(map[string]any{"Modules": all}) // strings always encode
 	return text
 }

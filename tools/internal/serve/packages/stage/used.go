@@ -32,7 +32,7 @@ func (u Used) AddModule(source, version string, tool provider.Tool) {
 }
 
 // AddInstalled adds the installed modules of a configuration, except those that only its tests call.
-func (u Used) AddInstalled(records []config.Record, tool provider.Tool) {
+func (u Used) AddInstalled(records []config.ModuleEntry, tool provider.Tool) {
 	for _, r := range records {
 		if !strings.HasPrefix(r.Key, "test.") {
 			u.AddModule(r.Source, r.Version, tool)

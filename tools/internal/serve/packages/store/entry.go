@@ -44,18 +44,18 @@ type entry struct {
 	unpackOnce func(ctx context.Context, archive candidate, files string) (h1 string, _ error)
 }
 
-type stamp struct {
+type entryStamp struct {
 	SHA256   string `json:"sha256"`
 	Identity string `json:"identity,omitempty"`
 	H1       string `json:"h1,omitempty"` // earlier bundles have not written it
 }
 
-func (s stamp) write(dir string) error {
+func (s entryStamp) write(dir string) error {
 	text, _ := json.Marshal(s) // strings always encode
 	return fsutil.Write(filepath.Join(dir, stampName), text, 0o644)
 }
 
-func (e entry) readStamp() (s stamp) {
+func (e entry) readStamp() (s entryStamp) {
 	if file := filepath.Join(e.dir, stampName); fsutil.IsRegular(file) { // a link would lead the wrapper to other files
 		fsutil.LoadJSON(file, &s)
 	}
@@ -168,7 +168,7 @@ func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	if err != nil {
 		return err
 	}
-	if err := (stamp{SHA256: archive.sha256, Identity: identity, H1: h1}).write(dir); err != nil {
+	if err := (entryStamp{SHA256: archive.sha256, Identity: identity, H1: h1}).write(dir); err != nil {
 		return err
 	}
 	if exchange(dir, e.dir) == nil {

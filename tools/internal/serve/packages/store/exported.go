@@ -61,7 +61,7 @@ func (e entry) export(ctx context.Context, archives map[string]string) (Contents
 	if err != nil {
 		return Contents{}, err
 	}
-	if err := (stamp{SHA256: sum}).write(e.dir); err != nil {
+	if err := (entryStamp{SHA256: sum}).write(e.dir); err != nil {
 		return Contents{}, err
 	}
 	contents := Contents{H1: h1, Sizes: map[string]int64{}}

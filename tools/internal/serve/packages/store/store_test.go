@@ -134,7 +134,7 @@ func TestEntryWithoutFilesIsUnpackedAgain(t *testing.T) {
 	ofNoFiles, err := unpacked.Identity(t.TempDir())
 	must(t, err)
 	must(t, os.MkdirAll(filepath.Dir(s.Program()), 0o755))
-	must(t, fsutil.SaveJSON(filepath.Join(s.toolEntry().dir, stampName), stamp{SHA256: s.ToolSHA256, Identity: ofNoFiles}))
+	must(t, fsutil.SaveJSON(filepath.Join(s.toolEntry().dir, stampName), entryStamp{SHA256: s.ToolSHA256, Identity: ofNoFiles}))
 
 	must(t, s.Packages(t.Context(), nil, nil))
 	if got := fsutil.Load(s.Program()); got != "locked" {

@@ -22,8 +22,8 @@ type Sources struct {
 
 // Outline is what Sources say.
 type Outline struct {
-	Index json.RawMessage  `json:"index,omitempty"`
-	Shell staleness.Record `json:"shell"`
+	Index json.RawMessage    `json:"index,omitempty"`
+	Shell staleness.Baseline `json:"shell"`
 }
 
 // Read returns the outline of some sources.

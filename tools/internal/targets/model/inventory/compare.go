@@ -44,12 +44,12 @@ type Comparison struct {
 	Matches map[string]Match // by label
 
 	roots         []Root
-	entries, left []*record
-	own           map[string]*record // entries, by label
+	entries, left []*formerEntry
+	own           map[string]*formerEntry // entries, by label
 }
 
-// record is an entry or a left state of the old inventory, with the roots that want it.
-type record struct {
+// formerEntry is an entry or a left state of the old inventory, with the roots that want it.
+type formerEntry struct {
 	Left
 	isLeft bool
 
@@ -58,21 +58,21 @@ type record struct {
 	fittedBy  []string // the Unchanged roots
 }
 
-func (r *record) isFree() bool { return r.takenBy == "" && len(r.claimedBy) == 0 }
+func (r *formerEntry) isFree() bool { return r.takenBy == "" && len(r.claimedBy) == 0 }
 
 // admits reports whether a root may continue a record without being told to. A rule that was left over may have its environment again.
-func (r *record) admits(root Root) bool {
+func (r *formerEntry) admits(root Root) bool {
 	isBack := root.HasRule && !r.IsOwn && r.Module == root.Module && bazellabel.Name(r.Label) == bazellabel.Name(root.Label)
 	return !r.isLeft || isBack || slices.Contains(r.ContinuedBy, root.Label)
 }
 
 // mayHaveMoved reports whether a left state names a root of another package. A new root under its label may then be an unrelated one.
-func (r *record) mayHaveMoved() bool {
+func (r *formerEntry) mayHaveMoved() bool {
 	return slices.ContainsFunc(r.ContinuedBy, func(label string) bool { return bazellabel.Package(label) != bazellabel.Package(r.Label) })
 }
 
 // isReturnOf reports whether a root without a rule is the one that a left state has lost.
-func (r *record) isReturnOf(root Root) bool {
+func (r *formerEntry) isReturnOf(root Root) bool {
 	switch {
 	case r.IsOwn, r.Label != root.Label:
 		return false
@@ -89,13 +89,13 @@ func (r *record) isReturnOf(root Root) bool {
 
 // Compare takes the steps of the package comment. The error is about a move that names nothing.
 func Compare(old Inventory, roots []Root, moves []moved.Move) (*Comparison, error) {
-	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*record{}}
+	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*formerEntry{}}
 	for _, e := range old.Roots {
-		c.own[e.Label] = &record{Left: Left{Entry: e}}
+		c.own[e.Label] = &formerEntry{Left: Left{Entry: e}}
 		c.entries = append(c.entries, c.own[e.Label])
 	}
 	for _, left := range old.Left {
-		c.left = append(c.left, &record{Left: left, isLeft: true})
+		c.left = append(c.left, &formerEntry{Left: left, isLeft: true})
 	}
 	for _, move := range moves {
 		if err := c.matchNamed(move); err != nil {
@@ -135,13 +135,13 @@ func (c *Comparison) open() []Root {
 	})
 }
 
-func (c *Comparison) give(r *record, root Root, kind Kind) {
+func (c *Comparison) give(r *formerEntry, root Root, kind Kind) {
 	r.takenBy = root.Label
 	c.Matches[root.Label] = Match{Kind: kind, Entry: &r.Entry}
 }
 
 // freeOwn returns the entry under a root's label, unless another root has got it.
-func (c *Comparison) freeOwn(root Root) *record {
+func (c *Comparison) freeOwn(root Root) *formerEntry {
 	if r := c.own[root.Label]; r != nil && r.isFree() {
 		return r
 	}
@@ -166,12 +166,12 @@ func (c *Comparison) matchSame() {
 
 // group is some free records, and the roots that fit them.
 type group struct {
-	records []*record
+	records []*formerEntry
 	roots   []Root
 }
 
 // groupBy pairs free records and roots that have one key.
-func groupBy[K comparable](records []*record, roots []Root, key func(Entry) K) (groups []group) {
+func groupBy[K comparable](records []*formerEntry, roots []Root, key func(Entry) K) (groups []group) {
 	var keys []K
 	byKey := map[K]group{}
 	for _, r := range records {
@@ -185,13 +185,13 @@ func groupBy[K comparable](records []*record, roots []Root, key func(Entry) K) (
 		byKey[k] = group{records: append(byKey[k].records, r)}
 	}
 	for _, root := range roots {
-		if g := byKey[key(root.Entry)]; slices.ContainsFunc(g.records, func(r *record) bool { return r.admits(root) }) {
+		if g := byKey[key(root.Entry)]; slices.ContainsFunc(g.records, func(r *formerEntry) bool { return r.admits(root) }) {
 			byKey[key(root.Entry)] = group{g.records, append(g.roots, root)}
 		}
 	}
 	for _, k := range keys {
 		g := byKey[k]
-		g.records = slices.DeleteFunc(g.records, func(r *record) bool { return !slices.ContainsFunc(g.roots, r.admits) })
+		g.records = slices.DeleteFunc(g.records, func(r *formerEntry) bool { return !slices.ContainsFunc(g.roots, r.admits) })
 		if len(g.roots) > 0 {
 			groups = append(groups, g)
 		}
@@ -209,7 +209,7 @@ func (c *Comparison) contest(g group) {
 }
 
 // matchByRule finds the roots whose rules have the values and the address of a record.
-func (c *Comparison) matchByRule(records []*record) {
+func (c *Comparison) matchByRule(records []*formerEntry) {
 	groups := groupBy(records, slices.DeleteFunc(c.open(), func(root Root) bool { return !root.HasRule }), Entry.spelling)
 	if len(groups) == 0 {
 		return
@@ -249,7 +249,7 @@ func (c *Comparison) matchByRule(records []*record) {
 
 // mayHaveStayed reports whether a root without a rule, in the package of a record, may continue it although another root's rule fits.
 // db was moved to cache and a new db has taken its place, or it was copied to cache and has then lost its rule or renamed its environment.
-func (c *Comparison) mayHaveStayed(root Root, r *record) bool {
+func (c *Comparison) mayHaveStayed(root Root, r *formerEntry) bool {
 	switch {
 	case r.isLeft:
 		return false
@@ -304,7 +304,7 @@ func (c *Comparison) matchByLabel() {
 }
 
 // matchByAddress finds the roots without a rule that are going to have the state of a record.
-func (c *Comparison) matchByAddress(records []*record) {
+func (c *Comparison) matchByAddress(records []*formerEntry) {
 	roots := slices.DeleteFunc(c.open(), func(root Root) bool { return root.HasRule || !root.IsWhole() })
 	for _, g := range groupBy(records, roots, func(e Entry) place { return placeOf(e.State) }) {
 		if len(g.roots) > 1 {
@@ -318,9 +318,9 @@ func (c *Comparison) matchByAddress(records []*record) {
 // matchLeft lets a change take two syncs. A move may have broken a configuration, or an environment was removed and comes back.
 func (c *Comparison) matchLeft() {
 	c.matchByRule(c.left)
-	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return !r.isFree() })
+	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *formerEntry) bool { return !r.isFree() })
 	for _, root := range c.open() {
-		if i := slices.IndexFunc(gone, func(r *record) bool { return r.isReturnOf(root) }); i >= 0 && !root.HasRule {
+		if i := slices.IndexFunc(gone, func(r *formerEntry) bool { return r.isReturnOf(root) }); i >= 0 && !root.HasRule {
 			c.give(gone[i], root, Same)
 		}
 	}

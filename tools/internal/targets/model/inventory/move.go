@@ -43,7 +43,7 @@ func (c *Comparison) matchNamed(m moved.Move) error {
 // mayMeanState reports whether the old package of a move has a record, or the new one has a root that could continue a state.
 func (c *Comparison) mayMeanState(m moved.Move) bool {
 	hasRoot := slices.ContainsFunc(c.roots, func(root Root) bool { return bazellabel.Package(root.Label) == m.To })
-	return slices.ContainsFunc(slices.Concat(c.entries, c.left), func(r *record) bool {
+	return slices.ContainsFunc(slices.Concat(c.entries, c.left), func(r *formerEntry) bool {
 		hasLabel := func(root Root) bool { return root.Label == r.Label }
 		return bazellabel.Package(r.Label) == m.From || hasRoot && (r.isLeft || !slices.ContainsFunc(c.roots, hasLabel))
 	})
@@ -52,7 +52,7 @@ func (c *Comparison) mayMeanState(m moved.Move) bool {
 // named returns the records that the old side of a move may mean. An entry that its root still has is the last resort.
 //
 // A label does not name a root's own former address once that root keeps another. Repeating a move would otherwise undo it.
-func (c *Comparison) named(from string, to Root) (records []*record) {
+func (c *Comparison) named(from string, to Root) (records []*formerEntry) {
 	own := c.own[from]
 	if own != nil && !own.isFree() {
 		own = nil
@@ -61,7 +61,7 @@ func (c *Comparison) named(from string, to Root) (records []*record) {
 		return root.Label == from && root.HasRule && !root.WouldChange && root.Fits(own.Entry)
 	}
 	if own != nil && !slices.ContainsFunc(c.roots, isInUse) {
-		return []*record{own}
+		return []*formerEntry{own}
 	}
 	for _, r := range c.left {
 		hasLabel := r.Label == from && !(r.IsOwn && to.HasKept)
@@ -70,12 +70,12 @@ func (c *Comparison) named(from string, to Root) (records []*record) {
 		}
 	}
 	if len(records) == 0 && own != nil {
-		return []*record{own}
+		return []*formerEntry{own}
 	}
 	return records
 }
 
-func choices(records []*record, label string) (text string) {
+func choices(records []*formerEntry, label string) (text string) {
 	for _, r := range records {
 		text += "\n    " + flag(r.Former().Location(), label)
 	}

@@ -58,7 +58,7 @@ const (
 	unwanted
 )
 
-func fateOf(r *record, settled map[string]Entry) fate {
+func fateOf(r *formerEntry, settled map[string]Entry) fate {
 	if _, isSettled := settled[r.takenBy]; isSettled {
 		return continued
 	}
@@ -130,7 +130,7 @@ func (c *Comparison) Record(o Outcome) Result {
 
 // isRefused reports whether sync has written no rule for a new root with the label of a left state. The other roots of that
 // new directory must not be named, or the next sync would take them for environments that have stayed.
-func (c *Comparison) isRefused(r *record, settled map[string]Entry) bool {
+func (c *Comparison) isRefused(r *formerEntry, settled map[string]Entry) bool {
 	_, isWritten := settled[r.Label]
 	m, exists := c.Matches[r.Label]
 	return exists && m.Kind == New && !isWritten && r.mayHaveMoved()
@@ -171,7 +171,7 @@ func (c *Comparison) originalOf(root Root) string {
 	case m.Entry != nil && m.Kind != Named && c.own[m.Entry.CopyOf] != nil:
 		return c.own[m.Entry.CopyOf].takenBy
 	case m.Kind == New && root.WouldChange:
-		if i := slices.IndexFunc(c.entries, func(r *record) bool { return r.Fits(root.Entry) }); i >= 0 {
+		if i := slices.IndexFunc(c.entries, func(r *formerEntry) bool { return r.Fits(root.Entry) }); i >= 0 {
 			return c.entries[i].takenBy
 		}
 	}
@@ -179,7 +179,7 @@ func (c *Comparison) originalOf(root Root) string {
 }
 
 // formerAddress leaves the address of a record to the root that continues it. The pins have gone with the root.
-func (c *Comparison) formerAddress(r *record) Left {
+func (c *Comparison) formerAddress(r *formerEntry) Left {
 	// Many roots spell their local state alike, so an equal spelling does not prove that the root had this one.
 	isOnlyAlike := c.Matches[r.takenBy].Kind == Moved && !r.namesOneState() && r.Values.IsZero()
 	return Left{Entry: r.withoutPins(), ContinuedBy: []string{r.takenBy}, IsOwn: !isOnlyAlike}
@@ -203,7 +203,7 @@ func (c *Comparison) overwrittenAddresses(settled map[string]Entry) (all []Left)
 }
 
 // candidates returns the roots that may continue an entry whose root is gone, apart from those of its module.
-func (c *Comparison) candidates(r *record) []string {
+func (c *Comparison) candidates(r *formerEntry) []string {
 	// When a parent moves, each of its many local states would otherwise name every root.
 	isNamedOtherwise := func(label string) bool { return path.Base(label) != path.Base(r.Label) }
 	labels := slices.DeleteFunc(slices.Clone(r.fittedBy), isNamedOtherwise)

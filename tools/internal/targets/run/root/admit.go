@@ -25,8 +25,8 @@ var applyOnlyFlags = []string{"auto-approve", "backup", "state-out", "suppress-f
 
 // history is what is known about the plan of a command from the time when it was made.
 type history struct {
-	record       savedplan.Record // it tells what an encrypted plan file does not; may be empty
-	isSpeculated bool             // a speculative plan has shown changes, and is approved
+	record       savedplan.Description // it tells what an encrypted plan file does not; may be empty
+	isSpeculated bool                  // a speculative plan has shown changes, and is approved
 }
 
 // runAdmitted is the only way to run apply or destroy, for a single root and for //tf:roots.
@@ -108,7 +108,7 @@ type review struct {
 }
 
 // reviewPlan reviews the plan file of a command, or the plan that it would make.
-func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Record) (review, error) {
+func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Description) (review, error) {
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals()...)
 	defer stop()
 	file := filepath.Join(s.Target.Scratch, "checked.tfplan")
@@ -120,7 +120,7 @@ func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine,
 
 // reviewCopy checks a copy of a plan file, because another run may replace the original.
 func reviewCopy(
-	ctx context.Context, s *session.Session, line tfcli.CommandLine, file string, record savedplan.Record,
+	ctx context.Context, s *session.Session, line tfcli.CommandLine, file string, record savedplan.Description,
 ) (r review, err error) {
 	r.line = tfcli.Command("apply", file).With(line.Flags...)
 	r.startsFrom = record.StartsFrom
@@ -167,7 +167,7 @@ func reviewNewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLi
 	case r.checks.Block():
 		return r, plancheck.Blocked(r.checks)
 	case made.hasChanges() && !line.Enabled("auto-approve"):
-		announceBeforeApply(s.Target, made.Record)
+		announceBeforeApply(s.Target, made.Description)
 		return r, plancheck.Approve(ctx, s.Target, line)
 	}
 	return r, nil

@@ -62,7 +62,7 @@ func apply(ctx context.Context, s *session.Session) (result session.Result, err 
 			return result, err
 		}
 		if decision == savedplan.ApplySaved {
-			past.record = saved.Record
+			past.record = saved.Description
 		}
 	} else if line.File() != "" {
 		past.record = notedRecord(t, line.File())
@@ -141,7 +141,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	checkout := s.Target.Checkout
 	typed, renewing := saved.Ephemeral.Split(s.Line.Typed())
 	situation = savedplan.Situation{
-		Planned: saved.Record, Flags: savedplan.FlagsOf(saved.Ephemeral.Strip(s.Line), checkout),
+		Planned: saved.Description, Flags: savedplan.FlagsOf(saved.Ephemeral.Strip(s.Line), checkout),
 		Typed: savedplan.FlagsOf(typed, checkout), Renewing: savedplan.FlagsOf(tfcli.CommandLine{Flags: renewing}, checkout),
 		AutoApprove: s.Line.Enabled("auto-approve"), AllowsRebuilt: s.Target.AllowsRebuilt, IsAttended: isAttended(s.Target, s.Line),
 	}
@@ -152,7 +152,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		return situation, err
 	}
 	now := observe(s)
-	if now.Local, err = observeLocal(s, saved.Record); err != nil {
+	if now.Local, err = observeLocal(s, saved.Description); err != nil {
 		return situation, err
 	}
 	mayBeFetchedAgain := now.Tool != saved.Tool && !now.HasOverrides && !saved.HasOverrides // as after an upgrade or `bazel clean`
@@ -176,7 +176,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	if s.Plan.Staged {
 		now.Tree = saved.Tree
 	}
-	if now.Files, err = filesDigest(ctx, s, saved.Record); err != nil {
+	if now.Files, err = filesDigest(ctx, s, saved.Description); err != nil {
 		return situation, err
 	}
 	if saved.KnownVersion() != "" {
@@ -191,7 +191,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		}
 		file := tfcli.ReadPlan(saved.File)
 		situation.Planned.State = s.Backend.AddressOfPlan(file)
-		situation.Planned.Flags = compat.Flags(saved.Record, file, variables)
+		situation.Planned.Flags = compat.Flags(saved.Description, file, variables)
 		situation.Planned.Outputs = now.Outputs
 	}
 	situation.Change = savedplan.Check(situation.Planned, now)

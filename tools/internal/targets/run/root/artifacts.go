@@ -93,7 +93,7 @@ func artifactsNote(t *target.Root, plan string) string {
 }
 
 // noteArtifacts ties the artifacts to a plan file that the user has named, since it has no record.
-func noteArtifacts(s *session.Session, plan string, record savedplan.Record) error {
+func noteArtifacts(s *session.Session, plan string, record savedplan.Description) error {
 	switch {
 	case len(s.Artifacts) == 0, !fsutil.IsRegular(fsutil.RealPath(plan)), fsutil.IsWithin(s.Target.Scratch, plan):
 		return nil
@@ -102,13 +102,13 @@ func noteArtifacts(s *session.Session, plan string, record savedplan.Record) err
 	}
 	note := artifactsNote(s.Target, plan)
 	return errors.Join(fsutil.SaveJSON(note, s.Artifacts),
-		fsutil.SaveJSON(note+recordNoteSuffix, savedplan.Record{BeforeApply: record.BeforeApply, StartsFrom: record.StartsFrom}))
+		fsutil.SaveJSON(note+recordNoteSuffix, savedplan.Description{BeforeApply: record.BeforeApply, StartsFrom: record.StartsFrom}))
 }
 
 const recordNoteSuffix = ".planned"
 
 // notedRecord returns what before_apply has to know about an encrypted plan file of this checkout.
-func notedRecord(t *target.Root, plan string) (record savedplan.Record) {
+func notedRecord(t *target.Root, plan string) (record savedplan.Description) {
 	if len(t.BeforeApply) > 0 && fsutil.IsRegular(fsutil.RealPath(plan)) {
 		fsutil.LoadJSON(artifactsNote(t, plan)+recordNoteSuffix, &record)
 	}

@@ -77,7 +77,7 @@ func beforeApplyOf(t *target.Root, line tfcli.CommandLine) (labels []string) {
 	return labels
 }
 
-func announceBeforeApply(t *target.Root, plan savedplan.Record) {
+func announceBeforeApply(t *target.Root, plan savedplan.Description) {
 	if len(plan.BeforeApply) > 0 {
 		t.Say("\nBefore this plan is applied, before_apply runs %s.", strings.Join(plan.BeforeApply, ", "))
 	}

@@ -26,7 +26,7 @@ func buildNote(t *target.Root, plan string) string {
 }
 
 // noteBuild remembers the build of a plan file, which has no record once the user has it.
-func noteBuild(t *target.Root, plan string, record savedplan.Record) error {
+func noteBuild(t *target.Root, plan string, record savedplan.Description) error {
 	if note := buildNote(t, plan); note != "" {
 		return fsutil.Save(note, record.Built)
 	}
@@ -34,19 +34,19 @@ func noteBuild(t *target.Root, plan string, record savedplan.Record) error {
 }
 
 // buildOf returns the build with which a command is to be applied: that of its plan file if known, or else the present one.
-func buildOf(t *target.Root, plan string) savedplan.Record {
+func buildOf(t *target.Root, plan string) savedplan.Description {
 	note := buildNote(t, plan)
 	if built := fsutil.Load(note); built != "" {
-		return savedplan.Record{Built: built}
+		return savedplan.Description{Built: built}
 	}
 	if note != "" {
 		t.Say("The plan was made in another checkout. Only `//:roots -- apply --from` can tell whether a tf_provider has changed since.")
 	}
-	return savedplan.Record{Built: t.BuiltIdentity()}
+	return savedplan.Description{Built: t.BuiltIdentity()}
 }
 
-func checkBuild(t *target.Root, planned savedplan.Record) error {
-	if savedplan.Check(planned, savedplan.Record{Built: t.BuiltIdentity()}) == savedplan.None {
+func checkBuild(t *target.Root, planned savedplan.Description) error {
+	if savedplan.Check(planned, savedplan.Description{Built: t.BuiltIdentity()}) == savedplan.None {
 		return nil
 	}
 	return fmt.Errorf("%w. Nothing was applied. Plan again: bazel run %s -- plan", errRebuilt, t.Label)

@@ -29,7 +29,7 @@ func configurationDigest(s *session.Session, planned savedplan.Local, ephemeral 
 	t := s.Target
 	included := includedPaths(t, planned)
 	contents := map[string]string{}
-	for _, record := range append([]config.Record{{Dir: "."}}, s.Config.Records...) {
+	for _, record := range append([]config.ModuleEntry{{Dir: "."}}, s.Config.Records...) {
 		entries, _ := os.ReadDir(filepath.Join(s.Dir.Path(), record.Dir))
 		for _, entry := range entries {
 			name := filepath.Join(record.Dir, entry.Name())
@@ -52,7 +52,7 @@ func configurationDigest(s *session.Session, planned savedplan.Local, ephemeral 
 			values = append(values, ephemeral.VariableFile(file))
 		}
 	}
-	record := t.Store.Record()
+	record := t.Store.Initialized()
 	return digest.Of(t.Show(s.Dir.Path()), contents, values, s.Config.Records, record.Type, record.Config.With(nil))
 }
 
@@ -101,7 +101,7 @@ func includedPaths(t *target.Root, planned savedplan.Local) map[string]bool {
 
 // filesDigest covers the files in the module directories, the declared files, and others that expressions name. It leaves out the
 // artifacts, if the plan's record has them.
-func filesDigest(ctx context.Context, s *session.Session, planned savedplan.Record) (string, error) {
+func filesDigest(ctx context.Context, s *session.Session, planned savedplan.Description) (string, error) {
 	t := s.Target
 	type search struct{ top, pattern string }
 	searches := map[search]bool{{top: s.Dir.Path()}: true}
@@ -144,14 +144,14 @@ func filesDigest(ctx context.Context, s *session.Session, planned savedplan.Reco
 }
 
 // isInFilesDigest reports whether filesDigest is known to cover a written file.
-func isInFilesDigest(s *session.Session, planned savedplan.Record, w config.Written) bool {
-	isInModule := func(record config.Record) bool {
+func isInFilesDigest(s *session.Session, planned savedplan.Description, w config.Written) bool {
+	isInModule := func(record config.ModuleEntry) bool {
 		name := fsutil.Relative(filepath.Join(s.Dir.Path(), record.Dir), w.File)
 		isOfTool := strings.HasPrefix(name, "bazel-") || slices.ContainsFunc(strings.Split(name, "/"), filekind.IsToolFile)
 		return filepath.IsLocal(name) && !isOfTool
 	}
 	isNamed := slices.Contains(planned.Paths[s.Target.Show(w.File)], "")
-	return !w.IsGuess && (isNamed || isInModule(config.Record{Dir: "."}) || slices.ContainsFunc(s.Config.Records, isInModule))
+	return !w.IsGuess && (isNamed || isInModule(config.ModuleEntry{Dir: "."}) || slices.ContainsFunc(s.Config.Records, isInModule))
 }
 
 // isTracked reports whether Git tracks a file of the checkout, or the original of a staged one.
@@ -198,7 +198,7 @@ func isAtOrBelow(file string, paths map[string]bool) bool {
 	return false
 }
 
-// treeHash returns savedplan.Record.Tree.
+// treeHash returns savedplan.Description.Tree.
 func treeHash(t *target.Root) string {
 	return compat.TreeHash(t, func(block *config.Backend) tfcli.Backend {
 		return backend.Setup{Block: block, Replacement: t.Replacement, Package: t.Package, Dir: t.Store.Staged(t.Module)}.Effective()

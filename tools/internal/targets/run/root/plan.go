@@ -21,9 +21,9 @@ func slotOf(t *target.Root) savedplan.Slot {
 }
 
 // observe returns what every plan depends on, wherever it is applied.
-func observe(s *session.Session) savedplan.Record {
+func observe(s *session.Session) savedplan.Description {
 	t := s.Target
-	return savedplan.Record{
+	return savedplan.Description{
 		State: s.Backend.Address(), Env: digest.Of(t.Env), Built: t.BuiltIdentity(), Accounts: savedplan.AccountsOf(t.Environ),
 		Artifacts: s.Artifacts, Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest}, Ephemeral: t.Ephemeral,
 	}
@@ -38,7 +38,7 @@ func flagsOf(t *target.Root, line tfcli.CommandLine) savedplan.Flags {
 func scratchPlan(t *target.Root) string { return filepath.Join(t.Scratch, "tfplan") }
 
 // observeLocal returns the inputs that are known before planning. The plan's record says which count.
-func observeLocal(s *session.Session, planned savedplan.Record) (savedplan.Local, error) {
+func observeLocal(s *session.Session, planned savedplan.Description) (savedplan.Local, error) {
 	environ, err := environmentInputs(s, planned)
 	local := savedplan.Local{
 		Included:     includedDigests(s.Target),
@@ -75,7 +75,7 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	if !s.Line.Enabled("detailed-exitcode") {
 		made.Result.Code = 0
 	}
-	announceBeforeApply(s.Target, made.Record)
+	announceBeforeApply(s.Target, made.Description)
 	if made.Outcome == savedplan.Changes && made.Result.Checks.String() == "" { // otherwise apply needs an override
 		s.Target.Say("\nTo apply this plan: bazel run %s -- apply", s.Target.Label)
 	}
@@ -91,7 +91,7 @@ func discardLastPlan(s *session.Session, flags savedplan.Flags) (variables []str
 }
 
 // beginRecord records what is known before planning.
-func beginRecord(s *session.Session) (record savedplan.Record, err error) {
+func beginRecord(s *session.Session) (record savedplan.Description, err error) {
 	record = observe(s)
 	record.Flags = flagsOf(s.Target, s.Line)
 	record.OnlyDeclared = true
@@ -114,7 +114,7 @@ func keep(ctx context.Context, s *session.Session, made newPlan) (err error) {
 	if !made.IsWorthKeeping() && !showsChanges {
 		return slot.Clear()
 	}
-	saved := savedplan.Saved{Record: made.Record}
+	saved := savedplan.Saved{Description: made.Description}
 	switch {
 	case made.Outcome == savedplan.Elsewhere: // apply takes only the flags and variables from it
 		saved.StateVersion = ""
@@ -129,7 +129,7 @@ func keep(ctx context.Context, s *session.Session, made newPlan) (err error) {
 	case made.Outcome == savedplan.Speculative:
 		saved.Replay = made.Ephemeral.Strip(s.Line).Only(tfcli.PlanningFlags...)
 	}
-	if saved.Files, err = filesDigest(ctx, s, made.Record); err != nil {
+	if saved.Files, err = filesDigest(ctx, s, made.Description); err != nil {
 		return err
 	}
 	return slot.Save(saved)
@@ -137,7 +137,7 @@ func keep(ctx context.Context, s *session.Session, made newPlan) (err error) {
 
 // writtenSums covers the archives and the managed files that a plan relies on, unless filesDigest does. Another root may write the same.
 func writtenSums(ctx context.Context, s *session.Session, made newPlan) (map[string]string, error) {
-	if !slices.ContainsFunc(s.Config.Written, func(w config.Written) bool { return !isInFilesDigest(s, made.Record, w) }) {
+	if !slices.ContainsFunc(s.Config.Written, func(w config.Written) bool { return !isInFilesDigest(s, made.Description, w) }) {
 		return nil, nil
 	}
 	text, err := made.show(ctx, s)

@@ -14,7 +14,7 @@ import (
 
 // newPlan is the result of makePlan.
 type newPlan struct {
-	savedplan.Record
+	savedplan.Description
 	Result session.Result // with the exit code of -detailed-exitcode
 	File   string         // empty if the backend saves no plans
 
@@ -26,8 +26,8 @@ type newPlan struct {
 //
 // A hosted backend makes a speculative plan: it would queue a saved one, and refuses it for a workspace that is connected to
 // version control.
-func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Record) (p newPlan, err error) {
-	p.Record = record
+func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Description) (p newPlan, err error) {
+	p.Description = record
 	p.Outcome = savedplan.Failed
 	if err := plancheck.CheckBackend(s); err != nil {
 		return p, err
@@ -69,10 +69,10 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 			s.Target.Say("Warning: %v", err)
 		}
 	}
-	if err := noteArtifacts(s, p.File, p.Record); err != nil { // before noteBuild, since it changes the file too
+	if err := noteArtifacts(s, p.File, p.Description); err != nil { // before noteBuild, since it changes the file too
 		return p, err
 	}
-	if err := noteBuild(s.Target, p.File, p.Record); err != nil {
+	if err := noteBuild(s.Target, p.File, p.Description); err != nil {
 		return p, err
 	}
 	if len(s.Target.PlanChecks) == 0 {

@@ -132,7 +132,7 @@ func (w *stateTwins) try(c stateCommand) (cure stateCommand, isStopped bool) {
 func (w *stateTwins) isFirstMigration(c stateCommand) bool {
 	flags := c.initArgs + " " + c.args
 	asks := strings.Contains(c.args, "-force-copy") || strings.Contains(flags, "-force-copy") && settingsIn(flags) != ""
-	hasRun := target.NewStore(w.checkout, w.Label).Record().Found
+	hasRun := target.NewStore(w.checkout, w.Label).Initialized().Found
 	hasPlain := fsutil.Exists(filepath.Join(w.live, dataDirOf(c), tfcli.RecordFile))
 	return !c.isPlain && asks && !strings.Contains(flags, "-reconfigure") && !hasRun && hasPlain
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // applyStep applies a plan if it is current. now is what runStep has observed.
-func applyStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (step.Response, error) {
+func applyStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Description) (step.Response, error) {
 	notStarted := step.Response{NotStarted: request.Action.Applies()}
 	if request.Destroy {
 		now.Artifacts = artifactsOfDestroy(s, request.Record.Artifacts)
@@ -48,7 +48,7 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 	return step.Response{Checks: result.Checks}, slotOf(s.Target).Clear()
 }
 
-func checkStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (savedplan.Change, error) {
+func checkStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Description) (savedplan.Change, error) {
 	planned := request.Record
 	if planned.IsOld() {
 		planned.State = s.Backend.AddressOfPlan(s.Plan.PlanFile)

@@ -15,7 +15,7 @@ import (
 // planStep plans, and completes the record that runStep has begun. missing is about an input that only a destroy plan
 // can do without, if the state is empty.
 func planStep(
-	ctx context.Context, s *session.Session, request step.Request, record savedplan.Record, missing error,
+	ctx context.Context, s *session.Session, request step.Request, record savedplan.Description, missing error,
 ) (step.Response, error) {
 	record.Outcome = savedplan.Empty
 	record.Flags = flagsOf(s.Target, s.Line.Without("destroy"))
@@ -44,13 +44,13 @@ func planStep(
 		return response, err
 	}
 	// This plan supersedes the target's own.
-	superseding := savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: record.Variables}
-	return response, keep(ctx, s, newPlan{Record: superseding})
+	superseding := savedplan.Description{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: record.Variables}
+	return response, keep(ctx, s, newPlan{Description: superseding})
 }
 
 // respond packs a plan, so that another process or machine can show and apply it.
 func respond(ctx context.Context, s *session.Session, request step.Request, made newPlan) (response step.Response, err error) {
-	response = step.Response{Changes: made.hasChanges(), Record: made.Record, Checks: made.Result.Checks}
+	response = step.Response{Changes: made.hasChanges(), Record: made.Description, Checks: made.Result.Checks}
 	if made.Outcome == savedplan.Changes { // terraform compares it
 		response.Record.StateVersion = ""
 	}

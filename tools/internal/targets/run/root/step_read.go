@@ -16,7 +16,7 @@ import (
 )
 
 func locateStep(ctx context.Context, t *target.Root, line tfcli.CommandLine) (step.Response, error) {
-	record := savedplan.Record{Flags: flagsOf(t, line), Accounts: savedplan.AccountsOf(t.Environ)}
+	record := savedplan.Description{Flags: flagsOf(t, line), Accounts: savedplan.AccountsOf(t.Environ)}
 	var err error
 	// With the flags of plan, an invalid variable file would hide the address.
 	record.State, err = session.Locate(ctx, t, session.Request{Line: tfcli.Command("output").With(line.Only("var", "var-file")...)})

@@ -98,9 +98,9 @@ func TestFlagsOfStep(t *testing.T) {
 
 // A step never does more than the same command of the plain tool would.
 func TestNarrowingFlagsOfStep(t *testing.T) {
-	targeted := savedplan.Record{Flags: savedplan.FlagsOf(tfcli.Command("plan").With(tfcli.Option("target", "a.b")), "")}
+	targeted := savedplan.Description{Flags: savedplan.FlagsOf(tfcli.Command("plan").With(tfcli.Option("target", "a.b")), "")}
 	twoExcluded := tfcli.Command("plan").With(tfcli.Option("exclude", "a.b"), tfcli.Option("exclude", "c.d"))
-	excluding := savedplan.Record{Flags: savedplan.FlagsOf(twoExcluded, "")}
+	excluding := savedplan.Description{Flags: savedplan.FlagsOf(twoExcluded, "")}
 	for _, c := range []struct {
 		variable string
 		request  step.Request

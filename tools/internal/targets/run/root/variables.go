@@ -26,7 +26,7 @@ func (e *missingError) Error() string {
 }
 
 // checkEphemeral stops an apply that lacks an ephemeral value which its plan had.
-func checkEphemeral(s *session.Session, planned savedplan.Record) error {
+func checkEphemeral(s *session.Session, planned savedplan.Description) error {
 	present, err := presentVariables(s)
 	if names := planned.Missing(present); err == nil && len(names) > 0 {
 		return &missingError{names}
@@ -52,7 +52,7 @@ func presentVariables(s *session.Session) (names []string, err error) {
 	return names, err
 }
 
-// recordedVariables returns savedplan.Record.Variables. An ephemeral value may come from another source at the apply.
+// recordedVariables returns savedplan.Description.Variables. An ephemeral value may come from another source at the apply.
 func recordedVariables(s *session.Session) ([]string, error) {
 	names, err := presentVariables(s)
 	return slices.DeleteFunc(names, func(name string) bool {
@@ -61,7 +61,7 @@ func recordedVariables(s *session.Session) ([]string, error) {
 }
 
 // environmentInputs returns the environment variables that a plan depends on. A shell may have the token of another root, too.
-func environmentInputs(s *session.Session, planned savedplan.Record) (process.Env, error) {
+func environmentInputs(s *session.Session, planned savedplan.Description) (process.Env, error) {
 	resolve := func(line tfcli.CommandLine) tfcli.CommandLine { return line.Resolve(s.Target.Caller, s.Target.Source) }
 	environ := s.Runner.Environ
 	if planned.NoPluginDirs {

@@ -31,7 +31,7 @@ func AccountsOf(environ process.Env) Accounts {
 
 // ChangedAccounts names the variables that select another account now. They make no plan stale: CI often plans with one
 // role and applies with another.
-func (r Record) ChangedAccounts(now Accounts) string {
+func (r Description) ChangedAccounts(now Accounts) string {
 	if r.IsOld() {
 		return ""
 	}

@@ -28,7 +28,7 @@ func (planned Artifacts) Changed(now Artifacts) (labels []string) {
 }
 
 // RebuiltIn returns the labels of all generated inputs of a plan whose bytes have changed, sorted.
-func (r Record) RebuiltIn(now Record) []string {
+func (r Description) RebuiltIn(now Description) []string {
 	labels := slices.Concat(r.Artifacts.Changed(now.Artifacts), r.Included.Changed(now.Included))
 	slices.Sort(labels)
 	return slices.Compact(labels)

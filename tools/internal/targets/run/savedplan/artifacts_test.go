@@ -14,14 +14,14 @@ func TestChangedArtifacts(t *testing.T) {
 		`{"Artifacts": {"//:a": "1", "//:b": "2"}}`:              nil,
 		`{"Artifacts": {"//:a": "1", "//:b": "3", "//:c": "4"}}`: {"//:b", "//:c"},
 	} {
-		var planned Record
+		var planned Description
 		if err := json.Unmarshal([]byte(record), &planned); err != nil {
 			t.Fatal(err)
 		}
 		if got := planned.Artifacts.Changed(now); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", record, got, want)
 		}
-		if isStale := Check(planned, Record{Artifacts: now}) == OtherArtifact; isStale != (want != nil) {
+		if isStale := Check(planned, Description{Artifacts: now}) == OtherArtifact; isStale != (want != nil) {
 			t.Errorf("%s: stale: %t", record, isStale)
 		}
 	}
@@ -35,9 +35,9 @@ func TestDecideAfterRebuild(t *testing.T) {
 	}{
 		"unattended":              {Situation{Change: OtherArtifact}, StopRebuilt},
 		"attended":                {Situation{Change: OtherArtifact, IsAttended: true}, PlanAnew},
-		"attended, losing flags":  {Situation{Change: OtherArtifact, IsAttended: true, Planned: Record{Flags: flags}}, StopRebuilt},
+		"attended, losing flags":  {Situation{Change: OtherArtifact, IsAttended: true, Planned: Description{Flags: flags}}, StopRebuilt},
 		"allowed":                 {Situation{AllowsRebuilt: true}, ApplySaved},
-		"allowed, with its flags": {Situation{AllowsRebuilt: true, Planned: Record{Flags: flags}, Flags: flags, Typed: flags}, ApplySaved},
+		"allowed, with its flags": {Situation{AllowsRebuilt: true, Planned: Description{Flags: flags}, Flags: flags, Typed: flags}, ApplySaved},
 		"allowed, edited":         {Situation{AllowsRebuilt: true, Change: Configuration}, StopOutdated},
 		"allowed, edited, asking": {Situation{AllowsRebuilt: true, Change: Configuration, IsAttended: true}, PlanAnew},
 	} {

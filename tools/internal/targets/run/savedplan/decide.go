@@ -4,9 +4,9 @@ import "slices"
 
 // Situation is what an `apply` without a plan file finds.
 type Situation struct {
-	Planned Record   // the last plan of the root
-	Change  Change   // the result of Check; with AllowsRebuilt, apart from Rebuilt
-	Rebuilt []string // the labels of the generated inputs that have changed
+	Planned Description // the last plan of the root
+	Change  Change      // the result of Check; with AllowsRebuilt, apart from Rebuilt
+	Rebuilt []string    // the labels of the generated inputs that have changed
 
 	// Of the apply.
 
@@ -132,7 +132,7 @@ func (s Situation) needsReview() bool {
 }
 
 // IsWorthKeeping reports whether a successful plan matters to a later apply.
-func (r Record) IsWorthKeeping() bool {
+func (r Description) IsWorthKeeping() bool {
 	switch {
 	case r.Outcome == Changes, len(r.Variables) > 0:
 		return true

@@ -19,11 +19,11 @@ import (
 // an apply supplies them anew, as with a token that has been renewed since. A record has the list that its digests were made with.
 type Ephemeral []string
 
-// Given returns the entry of Record.Variables which says that an ephemeral variable had a value, from whatever source.
+// Given returns the entry of Description.Variables which says that an ephemeral variable had a value, from whatever source.
 func Given(name string) string { return "var." + name }
 
 // Missing returns the variables that had a value for a plan, and have none among the present ones.
-func (r Record) Missing(present []string) []string {
+func (r Description) Missing(present []string) []string {
 	return slices.DeleteFunc(slices.Clone(r.Ephemeral), func(name string) bool {
 		return !slices.Contains(r.Variables, Given(name)) || slices.Contains(present, Given(name))
 	})

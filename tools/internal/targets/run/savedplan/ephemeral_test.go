@@ -30,7 +30,7 @@ func TestDecideWithToken(t *testing.T) {
 		{Empty, None, "", "", "", ApplyNothing},
 		{Speculative, None, "-target=a.b", "", "", StopMissing},
 	} {
-		planned := Record{Outcome: c.outcome, Flags: flags(t, c.plan), Ephemeral: Ephemeral{"token"}, Variables: []string{Given("token")}}
+		planned := Description{Outcome: c.outcome, Flags: flags(t, c.plan), Ephemeral: Ephemeral{"token"}, Variables: []string{Given("token")}}
 		s := Situation{Planned: planned, Change: c.change, Flags: flags(t, c.apply)}
 		if c.token != "" {
 			s.Variables = []string{Given("token")}

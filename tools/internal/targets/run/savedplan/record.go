@@ -20,9 +20,9 @@ const (
 	Speculative Outcome = "speculative" // a hosted backend has saved no plan
 )
 
-// Record describes a plan, of a single root or of //tf:roots. It has digests instead of values, which may be secret.
+// Description describes a plan, of a single root or of //tf:roots. It has digests instead of values, which may be secret.
 // Check also takes the present circumstances in this form.
-type Record struct {
+type Description struct {
 	Outcome      Outcome           `json:",omitempty"`
 	State        stateaddr.Address `json:",omitzero"`
 	StateVersion string            `json:",omitempty"` // //tf:roots leaves that of a plan with changes to terraform
@@ -44,16 +44,16 @@ type Record struct {
 }
 
 // Extent tells whether the plan starts from an empty state, or loses all resources.
-func (r Record) Extent() tfcli.Extent { return r.Prior.Extent(r.Losses) }
+func (r Description) Extent() tfcli.Extent { return r.Prior.Extent(r.Losses) }
 
 // KnownVersion returns the version that the state has unless someone else has changed it. It is empty if it is not recorded.
-func (r Record) KnownVersion() string { return cmp.Or(r.Written, r.StateVersion) }
+func (r Description) KnownVersion() string { return cmp.Or(r.Written, r.StateVersion) }
 
 // OnlyEncrypts reports whether a plan has no changes, and has to be applied all the same.
-func (r Record) OnlyEncrypts() bool { return r.Outcome == Empty && r.Encrypts }
+func (r Description) OnlyEncrypts() bool { return r.Outcome == Empty && r.Encrypts }
 
 // IsOld reports whether format generation 3 or an earlier one has written the record, which then lacks all but the inputs.
-func (r Record) IsOld() bool { return r.Outcome == "" }
+func (r Description) IsOld() bool { return r.Outcome == "" }
 
 // Local has the inputs of a plan that stays in its checkout. One that travels has none: it includes its configuration and
 // its variables, and the machine that applies it need not have them.
@@ -106,7 +106,7 @@ const (
 )
 
 // Check reports whether a plan is current, and why not.
-func Check(planned, now Record) Change {
+func Check(planned, now Description) Change {
 	switch {
 	case planned.State.Differs(now.State):
 		return OtherState
@@ -141,7 +141,7 @@ func Check(planned, now Record) Change {
 
 // CheckTarget is the part of Check that concerns the target's env and what Bazel builds. No plan shows these, so the approval of one
 // plan does not cover an equal one if they have changed.
-func CheckTarget(planned, now Record) Change {
+func CheckTarget(planned, now Description) Change {
 	switch {
 	case differsIfRecorded(planned.Env, now.Env):
 		return EnvAttribute

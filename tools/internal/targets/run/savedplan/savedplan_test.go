@@ -20,8 +20,8 @@ func flags(t *testing.T, text string) Flags {
 }
 
 func TestCheck(t *testing.T) {
-	full := func() Record {
-		return Record{
+	full := func() Description {
+		return Description{
 			Outcome: Changes, State: stateaddr.Address{Backend: "s3", Location: "b/dev"}, StateVersion: "l/1", Env: "1",
 			Accounts: Accounts{"AWS_PROFILE": "1"},
 			Local:    Local{Plan: "1", Configuration: "1", Environment: "1", Tool: "1", Files: "1"},
@@ -29,31 +29,33 @@ func TestCheck(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		edit func(planned, now *Record)
+		edit func(planned, now *Description)
 		want Change
 	}{
-		"nothing":           {func(_, _ *Record) {}, None},
-		"another key":       {func(_, now *Record) { now.State.Location = "b/prod" }, OtherState},
-		"unknown address":   {func(_, now *Record) { now.State.Location = "" }, None},
-		"another account":   {func(_, now *Record) { now.Accounts = nil }, None},
-		"newer state":       {func(_, now *Record) { now.StateVersion = "l/2" }, NewerState},
-		"own write":         {func(planned, now *Record) { planned.Written, now.StateVersion = "l/2", "l/2" }, OwnWrite},
-		"own write undone":  {func(planned, _ *Record) { planned.Written = "l/1" }, OwnWrite},
-		"both have written": {func(planned, now *Record) { planned.Written, now.StateVersion = "l/2", "l/3" }, NewerState},
-		"env":               {func(_, now *Record) { now.Env = "2" }, EnvAttribute},
-		"outputs":           {func(_, now *Record) { now.Outputs = "2" }, EarlierRoot},
-		"earlier state":     {func(_, now *Record) { now.Earlier["net"] = "2" }, EarlierRoot},
-		"unreadable state":  {func(_, now *Record) { now.Earlier = nil }, EarlierRoot},
-		"overwritten file":  {func(_, now *Record) { now.Kept["file"] = "2" }, SharedFile},
-		"missing kept file": {func(_, now *Record) { now.Kept = nil }, None},
-		"configuration":     {func(_, now *Record) { now.Configuration = "2" }, Configuration},
-		"plan file":         {func(_, now *Record) { now.Plan = "" }, Configuration},
-		"variable":          {func(_, now *Record) { now.Environment = "2" }, Variable},
-		"binary":            {func(_, now *Record) { now.Tool = "2" }, Binary},
-		"file":              {func(_, now *Record) { now.Files = "2" }, ModuleFile},
-		"damaged record":    {func(planned, _ *Record) { *planned = Record{Upstream: planned.Upstream} }, Configuration},
-		"old record":        {func(planned, _ *Record) { *planned = Record{Local: planned.Local, Upstream: planned.Upstream} }, None},
-		"old outputs":       {func(planned, _ *Record) { planned.Watched = map[string]string{"net": "1"} }, EarlierRoot},
+		"nothing":           {func(_, _ *Description) {}, None},
+		"another key":       {func(_, now *Description) { now.State.Location = "b/prod" }, OtherState},
+		"unknown address":   {func(_, now *Description) { now.State.Location = "" }, None},
+		"another account":   {func(_, now *Description) { now.Accounts = nil }, None},
+		"newer state":       {func(_, now *Description) { now.StateVersion = "l/2" }, NewerState},
+		"own write":         {func(planned, now *Description) { planned.Written, now.StateVersion = "l/2", "l/2" }, OwnWrite},
+		"own write undone":  {func(planned, _ *Description) { planned.Written = "l/1" }, OwnWrite},
+		"both have written": {func(planned, now *Description) { planned.Written, now.StateVersion = "l/2", "l/3" }, NewerState},
+		"env":               {func(_, now *Description) { now.Env = "2" }, EnvAttribute},
+		"outputs":           {func(_, now *Description) { now.Outputs = "2" }, EarlierRoot},
+		"earlier state":     {func(_, now *Description) { now.Earlier["net"] = "2" }, EarlierRoot},
+		"unreadable state":  {func(_, now *Description) { now.Earlier = nil }, EarlierRoot},
+		"overwritten file":  {func(_, now *Description) { now.Kept["file"] = "2" }, SharedFile},
+		"missing kept file": {func(_, now *Description) { now.Kept = nil }, None},
+		"configuration":     {func(_, now *Description) { now.Configuration = "2" }, Configuration},
+		"plan file":         {func(_, now *Description) { now.Plan = "" }, Configuration},
+		"variable":          {func(_, now *Description) { now.Environment = "2" }, Variable},
+		"binary":            {func(_, now *Description) { now.Tool = "2" }, Binary},
+		"file":              {func(_, now *Description) { now.Files = "2" }, ModuleFile},
+		"damaged record":    {func(planned, _ *Description) { *planned = Description{Upstream: planned.Upstream} }, Configuration},
+		"old record": {func(planned, _ *Description) {
+			*planned = Description{Local: planned.Local, Upstream: planned.Upstream}
+		}, None},
+		"old outputs": {func(planned, _ *Description) { planned.Watched = map[string]string{"net": "1"} }, EarlierRoot},
 	} {
 		planned := full()
 		now := full()
@@ -66,16 +68,16 @@ func TestCheck(t *testing.T) {
 
 // An approval carries over to an equal plan with other upstream outputs, but not to one that would deploy other bytes, or elsewhere.
 func TestCheckTarget(t *testing.T) {
-	planned := Record{Outcome: Changes, Env: "1", Built: "1", Artifacts: Artifacts{"//fn:zip": "1"}}
+	planned := Description{Outcome: Changes, Env: "1", Built: "1", Artifacts: Artifacts{"//fn:zip": "1"}}
 	for name, c := range map[string]struct {
-		edit func(planned, now *Record)
+		edit func(planned, now *Description)
 		want Change
 	}{
-		"outputs":    {func(_, now *Record) { now.Outputs = "2" }, None},
-		"env":        {func(_, now *Record) { now.Env = "2" }, EnvAttribute},
-		"provider":   {func(_, now *Record) { now.Built = "2" }, Rebuilt},
-		"artifact":   {func(_, now *Record) { now.Artifacts = Artifacts{"//fn:zip": "2"} }, OtherArtifact},
-		"old record": {func(planned, _ *Record) { *planned = Record{} }, None},
+		"outputs":    {func(_, now *Description) { now.Outputs = "2" }, None},
+		"env":        {func(_, now *Description) { now.Env = "2" }, EnvAttribute},
+		"provider":   {func(_, now *Description) { now.Built = "2" }, Rebuilt},
+		"artifact":   {func(_, now *Description) { now.Artifacts = Artifacts{"//fn:zip": "2"} }, OtherArtifact},
+		"old record": {func(planned, _ *Description) { *planned = Description{} }, None},
 	} {
 		before, now := planned, planned
 		c.edit(&before, &now)
@@ -137,7 +139,7 @@ func TestDecide(t *testing.T) {
 		{Speculative, NewerState, "-target=a.b", "", false, Stop},
 		{"", NewerState, "", "-auto-approve", false, StopForReview},
 	} {
-		s := Situation{Planned: Record{Outcome: c.outcome, Flags: flags(t, c.plan)}, Change: c.change, Flags: flags(t, c.apply)}
+		s := Situation{Planned: Description{Outcome: c.outcome, Flags: flags(t, c.plan)}, Change: c.change, Flags: flags(t, c.apply)}
 		s.AutoApprove = strings.Contains(c.apply, "-auto-approve")
 		if c.typed {
 			s.Typed = s.Flags
@@ -149,7 +151,7 @@ func TestDecide(t *testing.T) {
 }
 
 func TestLostVariable(t *testing.T) {
-	s := Situation{Planned: Record{Outcome: Changes, Variables: []string{"TF_VAR_n"}}, Change: Variable}
+	s := Situation{Planned: Description{Outcome: Changes, Variables: []string{"TF_VAR_n"}}, Change: Variable}
 	if got := Decide(s); got != Stop {
 		t.Errorf("unset: got %d", got)
 	}
@@ -178,7 +180,7 @@ func TestOnlySuccessReleasesFlags(t *testing.T) {
 }
 
 func TestChangedAccounts(t *testing.T) {
-	record := Record{Outcome: Changes, Accounts: AccountsOf([]string{"AWS_PROFILE=dev", "KUBECONFIG=a", "TERM=a"})}
+	record := Description{Outcome: Changes, Accounts: AccountsOf([]string{"AWS_PROFILE=dev", "KUBECONFIG=a", "TERM=a"})}
 	got := record.ChangedAccounts(AccountsOf([]string{"AWS_PROFILE=prod", "AWS_REGION=b", "KUBECONFIG=a", "TERM=b"}))
 	if got != "AWS_PROFILE, AWS_REGION" {
 		t.Errorf("got %q", got)
@@ -191,7 +193,8 @@ func TestPlanSavedDuringApply(t *testing.T) {
 	slot := NewSlot(dir, "default")
 	save := func(text string) {
 		file := filepath.Join(dir, "new")
-		if err := errors.Join(fsutil.Save(file, text), slot.Save(Saved{Record: Record{Outcome: Changes, Env: text}, File: file})); err != nil {
+		saved := Saved{Description: Description{Outcome: Changes, Env: text}, File: file}
+		if err := errors.Join(fsutil.Save(file, text), slot.Save(saved)); err != nil {
 			t.Fatal(err)
 		}
 	}

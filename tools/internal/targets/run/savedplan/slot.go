@@ -36,7 +36,7 @@ func (s Slot) path(destroys bool) string {
 
 // Saved is the content of a slot.
 type Saved struct {
-	Record
+	Description
 	File     string // empty unless the plan is to be applied, and is in the slot
 	Destroys bool   // by the name of File
 	Made     time.Time
@@ -48,7 +48,7 @@ type Saved struct {
 
 // recordFile is the format of a slot's record.
 type recordFile struct {
-	Record
+	Description
 	Replay []tfcli.Flag `json:",omitempty"`
 }
 
@@ -65,7 +65,7 @@ func (s Slot) Read() *Saved {
 	} else {
 		fsutil.LoadJSON(s.prefix+recordSuffix, &content) // a damaged record matches nothing
 	}
-	saved := &Saved{Record: content.Record, Made: info.ModTime(), Replay: content.Replay, text: text}
+	saved := &Saved{Description: content.Description, Made: info.ModTime(), Replay: content.Replay, text: text}
 	saved.Written = fsutil.Load(s.prefix + writtenSuffix)
 	for _, destroys := range []bool{false, true} {
 		if fsutil.Exists(s.path(destroys)) {
@@ -105,13 +105,13 @@ func (s Slot) Begin(flags Flags, variables ...string) error {
 	if len(flags)+len(variables) == 0 {
 		return s.Clear()
 	}
-	return s.Save(Saved{Record: Record{Outcome: Failed, Flags: flags, Variables: variables}})
+	return s.Save(Saved{Description: Description{Outcome: Failed, Flags: flags, Variables: variables}})
 }
 
 // Save replaces the slot's content. It copies the plan's File. If another run saves at the same time, the record may be
 // left with that run's file, which Check notices.
 func (s Slot) Save(plan Saved) error {
-	text, err := json.Marshal(recordFile{plan.Record, plan.Replay})
+	text, err := json.Marshal(recordFile{plan.Description, plan.Replay})
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 // installation says which remote modules a staged module needs.
 type installation struct {
 	Packages map[string]fact.ModulePackage // by the key of the call, which is also the name of the archive
-	Records  []config.Record
+	Records  []config.ModuleEntry
 }
 
 // Copy makes a private, writable copy of what Run has written, with the remote modules installed. It returns the

@@ -15,10 +15,10 @@ import (
 )
 
 // Installer puts the package of a call into a directory. record has no Dir yet.
-type Installer func(record config.Record, pkg *stage.RemoteModule, dir string) error
+type Installer func(record config.ModuleEntry, pkg *stage.RemoteModule, dir string) error
 
 // Unpack is the Installer for a directory that does not exist.
-func Unpack(_ config.Record, pkg *stage.RemoteModule, dir string) error {
+func Unpack(_ config.ModuleEntry, pkg *stage.RemoteModule, dir string) error {
 	return module.Install(pkg.Archive, pkg.Package, dir)
 }
 
@@ -32,11 +32,11 @@ func (m *Module) Locked(dir string) *modinstall.Locked {
 // Load reads the configuration in a new directory of the target's own. It unpacks the remote modules that it calls, and those that they
 // call, where `terraform init` would.
 func (m *Module) Load(dir string, o config.Options, install Installer) (*config.Configuration, error) {
-	var installed []config.Record
+	var installed []config.ModuleEntry
 	var problems []error
 	locked := m.Locked(dir)
 	o.Tool, o.Records = m.Tool, true
-	o.Install = func(call config.Call) (config.Record, bool) {
+	o.Install = func(call config.Call) (config.ModuleEntry, bool) {
 		record, err := m.installModule(locked, dir, call, installed, install)
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err))
@@ -50,9 +50,9 @@ func (m *Module) Load(dir string, o config.Options, install Installer) (*config.
 
 // installModule installs the package of a call with all its files, below the call's key.
 func (m *Module) installModule(
-	locked *modinstall.Locked, dir string, call config.Call, installed []config.Record, install Installer,
-) (config.Record, error) {
-	record := config.Record{Key: call.Key}
+	locked *modinstall.Locked, dir string, call config.Call, installed []config.ModuleEntry, install Installer,
+) (config.ModuleEntry, error) {
+	record := config.ModuleEntry{Key: call.Key}
 	source, err := stage.ParseCall(call, m.Tool, installed)
 	if err != nil {
 		return record, err

@@ -404,7 +404,7 @@ func wantRecords(w *moduletest.World, files map[string]string, want ...string) {
 	if problem != "" {
 		w.Fatal(problem)
 	}
-	var record struct{ Modules []config.Record }
+	var record struct{ Modules []config.ModuleEntry }
 	if err := json.Unmarshal([]byte(read(w.T, filepath.Join(live, stage.DataFolder, stage.ModulesFile))), &record); err != nil {
 		w.Fatal(err)
 	}

@@ -115,7 +115,7 @@ func (m *Module) prepare() (problem, err error) {
 	base, dir := filepath.Join(m.Out, Sources, repository), filepath.Join(m.Out, Sources, m.Dir)
 	remote := installation{Packages: map[string]fact.ModulePackage{}}
 	o := config.Options{Base: base, Tests: m.Tests, TestDir: m.TestDir}
-	c, problem := m.Load(dir, o, func(r config.Record, pkg *stage.RemoteModule, to string) error {
+	c, problem := m.Load(dir, o, func(r config.ModuleEntry, pkg *stage.RemoteModule, to string) error {
 		remote.Packages[r.Key] = pkg.Package
 		return errors.Join(Unpack(r, pkg, to), fsutil.Link(pkg.Archive, filepath.Join(m.Out, archives, r.Key)))
 	})

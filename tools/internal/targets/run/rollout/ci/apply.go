@@ -143,7 +143,7 @@ func (j Job) apply(ctx context.Context) error {
 	return errors.Join(errRecord, j.checkNoneLeft(), errConfirm) // a job that stops later plans must not succeed
 }
 
-func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.Record) error {
+func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.LastApply) error {
 	if _, err := store.Swap(ctx, started, completed, "Applied "+completed.Commit); err != nil {
 		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
 	}

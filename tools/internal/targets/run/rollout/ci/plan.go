@@ -104,7 +104,7 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	return nil
 }
 
-func (j Job) planSince(ctx context.Context, last record.Record, s Selection) (p record.Planning, err error) {
+func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) (p record.Planning, err error) {
 	p.Scope = s.scope()
 	if p.Commit, err = j.head(ctx); err != nil {
 		return p, err
@@ -132,7 +132,7 @@ func (j Job) planSince(ctx context.Context, last record.Record, s Selection) (p 
 }
 
 // reasonToPlanAll is empty if the roots that have not changed since the recorded commit are known to be applied.
-func (j Job) reasonToPlanAll(ctx context.Context, last record.Record, s Selection) string {
+func (j Job) reasonToPlanAll(ctx context.Context, last record.LastApply, s Selection) string {
 	switch {
 	case last.Commit == "" && len(last.Roots) == 0:
 		return "no apply is recorded"

@@ -26,9 +26,9 @@ type ticket struct {
 	Patterns    []string `json:"patterns,omitempty"`
 	Roots       int      `json:"roots"`
 
-	Version   record.Version `json:"version"` // of the record when the plans were made
-	Started   record.Record  `json:"started"`
-	Completed record.Record  `json:"completed"`
+	Version   record.Version   `json:"version"` // of the record when the plans were made
+	Started   record.LastApply `json:"started"`
+	Completed record.LastApply `json:"completed"`
 }
 
 // plans is a decrypted plansFile.

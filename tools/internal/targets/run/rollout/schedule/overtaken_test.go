@@ -26,7 +26,7 @@ func TestPlanAfterChangeBySomeoneElse(t *testing.T) {
 		{false, nil, summary.Failed, 1},
 	} {
 		plan := step.Response{
-			Changes: true, Plan: []byte("plan"), JSON: []byte(`{"format_version": "1.2"}`), Record: savedplan.Record{Flags: c.flags},
+			Changes: true, Plan: []byte("plan"), JSON: []byte(`{"format_version": "1.2"}`), Record: savedplan.Description{Flags: c.flags},
 		}
 		response, err := json.Marshal(plan)
 		must(t, err)

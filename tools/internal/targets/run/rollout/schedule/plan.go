@@ -92,8 +92,8 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	return root.log
 }
 
-func (root *Root) failedRecord() savedplan.Record {
-	return savedplan.Record{Outcome: savedplan.Failed, State: root.State, Flags: root.located.Flags}
+func (root *Root) failedRecord() savedplan.Description {
+	return savedplan.Description{Outcome: savedplan.Failed, State: root.State, Flags: root.located.Flags}
 }
 
 func (root *Root) discardPlan() {

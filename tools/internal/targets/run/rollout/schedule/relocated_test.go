@@ -84,7 +84,7 @@ func TestFailedPlanExplainsANewAddressOnce(t *testing.T) {
 
 // An apply of the directory plans a failed root again, and has no base of its own.
 func TestRefusalIsSaved(t *testing.T) {
-	record := savedplan.Record{Prior: tfcli.Prior{Empty: true}}
+	record := savedplan.Description{Prior: tfcli.Prior{Empty: true}}
 	r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Record: record})
 	root := r.Roots[0]
 	if !root.StartsEmpty {

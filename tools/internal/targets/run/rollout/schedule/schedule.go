@@ -25,12 +25,12 @@ type Root struct {
 	Left []inventory.Left // the states that it may continue
 
 	plan     step.Response
-	log      string            // of planning
-	located  savedplan.Record  // what Locate has found
-	reviewed usercheck.Results // of the plan that --from has restored
-	approved bool              // this very plan
-	settled  bool              // applied, or unchanged with the final upstream states
-	retry    retry             // of a plan that has failed
+	log      string                // of planning
+	located  savedplan.Description // what Locate has found
+	reviewed usercheck.Results     // of the plan that --from has restored
+	approved bool                  // this very plan
+	settled  bool                  // applied, or unchanged with the final upstream states
+	retry    retry                 // of a plan that has failed
 
 	isStreamed bool   // the log of its last step is on the screen
 	reminder   string // the end of the log of a failure that has scrolled out of view

@@ -147,7 +147,7 @@ func TestUnreadableUpstream(t *testing.T) {
 		app.plan.Record.Earlier = (&round{Rollout: r, states: &stateCache{}}).versions(t.Context(), watched)
 		applying := &round{Rollout: r, states: &stateCache{}}
 		applying.states.offer(t.Context(), "net", &step.Reading{Version: "empty"})
-		now := savedplan.Record{Upstream: savedplan.Upstream{Earlier: applying.versions(t.Context(), watched)}}
+		now := savedplan.Description{Upstream: savedplan.Upstream{Earlier: applying.versions(t.Context(), watched)}}
 		if isStale := savedplan.Check(app.plan.Record, now) != savedplan.None; isStale != selected {
 			t.Errorf("selected: %t, stale: %t", selected, isStale)
 		}
@@ -176,7 +176,7 @@ func TestEmptyPlanAwaitsChangingOutputs(t *testing.T) {
 }
 
 func TestEmptyPlanThatEncryptsNeedsApproval(t *testing.T) {
-	r := planned(t, step.Response{Plan: []byte("plan"), Record: savedplan.Record{Outcome: savedplan.Empty, Encrypts: true}})
+	r := planned(t, step.Response{Plan: []byte("plan"), Record: savedplan.Description{Outcome: savedplan.Empty, Encrypts: true}})
 	questions := 0
 	err := r.Apply(t.Context(), Approval{Confirm: func(bool) bool { questions++; return false }})
 	if got := r.Summary().Roots[0]; !errors.Is(err, ErrIncomplete) || questions != 1 || got.Status != summary.Unchanged || !got.Encrypts {

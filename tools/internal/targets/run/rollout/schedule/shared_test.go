@@ -51,7 +51,9 @@ func TestCopiedStateStopsItsRoots(t *testing.T) {
 
 func TestUnreadBase(t *testing.T) {
 	for prior, want := range map[tfcli.Prior]summary.Status{{Empty: true}: summary.Failed, {Objects: 1}: summary.Planned} {
-		r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Record: savedplan.Record{Prior: prior}})
+		r := planned(t, step.Response{
+			Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Record: savedplan.Description{Prior: prior},
+		})
 		r.Roots[0].FormerUnknown = true
 		r.checkUnread(r.Roots[0])
 		dir := t.TempDir()

@@ -56,11 +56,11 @@ type Saved struct {
 const schema = 2
 
 type savedRoot struct {
-	Status   summary.Status    `json:"status"`
-	SHA256   string            `json:"sha256"`             // of its files, so that the plan that is applied is the one that is shown
-	Archives map[string]string `json:"archives,omitempty"` // by output_path, the SHA-256 that names the file in archivesDir
-	Record   *savedplan.Record `json:"record"`
-	Checks   usercheck.Results `json:"checks,omitempty"` // at planning; an apply runs them again
+	Status   summary.Status         `json:"status"`
+	SHA256   string                 `json:"sha256"`             // of its files, so that the plan that is applied is the one that is shown
+	Archives map[string]string      `json:"archives,omitempty"` // by output_path, the SHA-256 that names the file in archivesDir
+	Record   *savedplan.Description `json:"record"`
+	Checks   usercheck.Results      `json:"checks,omitempty"` // at planning; an apply runs them again
 
 	Former        *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
 	FormerUnknown bool                   `json:"former_unknown,omitempty"`
@@ -74,11 +74,11 @@ type savedRoot struct {
 	Outdated bool              `json:"outdated,omitempty"`
 }
 
-func (s savedRoot) record() savedplan.Record {
+func (s savedRoot) record() savedplan.Description {
 	if s.Record != nil {
 		return *s.Record
 	}
-	return savedplan.Record{Upstream: savedplan.Upstream{Outputs: s.Upstream, Watched: s.Watched, Kept: s.Kept, Outdated: s.Outdated}}
+	return savedplan.Description{Upstream: savedplan.Upstream{Outputs: s.Upstream, Watched: s.Watched, Kept: s.Kept, Outdated: s.Outdated}}
 }
 
 // planPath returns a root's file, such as live+prod@tf.tfplan. Different labels have different files.

@@ -24,7 +24,7 @@ func TestSavedPlans(t *testing.T) {
 	for _, modified := range []string{planPath(dir, "//live:tf", planSuffix), archivePath(dir, sumOf("zip"))} {
 		plan := step.Response{
 			Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Archives: map[string]string{"fn.zip": archive},
-			Record: savedplan.Record{
+			Record: savedplan.Description{
 				Outcome: savedplan.Changes, Flags: savedplan.Flags{{Name: "var", Digest: "1"}},
 				Upstream: savedplan.Upstream{Outputs: "1", Kept: map[string]string{"kubeconfig": sumOf("text")}},
 			},
@@ -62,7 +62,7 @@ func TestPlansOfEarlierRelease(t *testing.T) {
 		must(t, err)
 		r := planned(t, step.Response{})
 		must(t, r.Restore(saved))
-		if isStale := savedplan.Check(r.Roots[0].plan.Record, savedplan.Record{}) != savedplan.None; isStale != outdated {
+		if isStale := savedplan.Check(r.Roots[0].plan.Record, savedplan.Description{}) != savedplan.None; isStale != outdated {
 			t.Errorf("outdated: %t, stale: %t", outdated, isStale)
 		}
 	}

@@ -73,9 +73,9 @@ type Request struct {
 
 	// As planning returned them.
 
-	Record   savedplan.Record  // Check, Apply and PlanAndApply
-	Plan     []byte            // Apply
-	Archives map[string]string // Apply
+	Record   savedplan.Description // Check, Apply and PlanAndApply
+	Plan     []byte                // Apply
+	Archives map[string]string     // Apply
 }
 
 // Listing is a format of `terraform output`.
@@ -125,7 +125,7 @@ type Response struct {
 	TypedOutputs map[string]TypedOutput // for AsJSON
 
 	// Record describes the plan. Locate returns State, Flags and Accounts, and a stale plan the present State.
-	Record savedplan.Record
+	Record savedplan.Description
 	Plan   []byte // empty if the backend saves no plans
 	JSON   []byte
 	// Archives has copies of the archives that planning has written, by output_path. A copy is named after its SHA-256.

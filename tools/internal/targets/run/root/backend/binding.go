@@ -22,11 +22,11 @@ func NewBinding(s Setup, r *runner.Runner) *Binding {
 }
 
 // Current returns the initialized backend, with absolute paths.
-func (b *Binding) Current() tfcli.Backend { return b.Target.Store.Record().In(b.Dir) }
+func (b *Binding) Current() tfcli.Backend { return b.Target.Store.Initialized().In(b.Dir) }
 
 // Address returns the address of the initialized backend's state.
 func (b *Binding) Address() stateaddr.Address {
-	return b.AddressOf(b.Target.Store.Record().Backend, Workspace(b.Target))
+	return b.AddressOf(b.Target.Store.Initialized().Backend, Workspace(b.Target))
 }
 
 // AddressOf returns the address that the target would have with a backend and a workspace.
@@ -48,7 +48,7 @@ func (b *Binding) context(workspace string) stateaddr.Context {
 
 // hasStatesOf reports whether the initialized backend has its states where another one would have them.
 func (b *Binding) hasStatesOf(other tfcli.Backend) bool {
-	recorded := b.Target.Store.Record().Backend
+	recorded := b.Target.Store.Initialized().Backend
 	if !b.AddressOf(recorded, tfcli.DefaultWorkspace).IsKnown() {
 		return other.Config.Includes(WithoutCredentials(recorded.Config))
 	}
@@ -59,7 +59,7 @@ func (b *Binding) hasStatesOf(other tfcli.Backend) bool {
 }
 
 // IsImplicit reports whether neither the configuration nor the record has a backend.
-func (b *Binding) IsImplicit() bool { return b.isImplicit() && !b.Target.Store.Record().Found }
+func (b *Binding) IsImplicit() bool { return b.isImplicit() && !b.Target.Store.Initialized().Found }
 
 // LocalState returns the state file of the selected workspace. It is empty unless the backend is local.
 func (b *Binding) LocalState() string { return b.Current().StateFile(Workspace(b.Target)) }

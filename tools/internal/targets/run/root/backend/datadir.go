@@ -85,7 +85,7 @@ func checkBackend(t *target.Root) error {
 	choice, note, plain := c.ByDataDir[dataDir], OwnNote(t), PlainRecord(t)
 	shell, _ := tfcli.Parse([]string{"init"}, t.Environ.Get) // the init reports the error
 	startsFromShell := shell.Has("backend-config", "reconfigure") && len(note.Typed) == 0
-	repeatsInit := isNew && reflect.DeepEqual(WithoutCredentials(plain.Config), WithoutCredentials(t.Store.Record().Config))
+	repeatsInit := isNew && reflect.DeepEqual(WithoutCredentials(plain.Config), WithoutCredentials(t.Store.Initialized().Config))
 	if plain.Found && (note.Follows || repeatsInit) || startsFromShell && (choice == "" || strings.HasPrefix(choice, fromShell)) {
 		return nil
 	}

@@ -19,10 +19,10 @@ import (
 type factors struct {
 	Setup
 	note        Note
-	record      tfcli.Record // the target's
-	initialized bool         // the target has a record file, possibly without a backend
-	plain       tfcli.Record // the plain tool's
-	plainFile   Write        // see Note.PlainFile
+	record      tfcli.InitializedBackend // the target's
+	initialized bool                     // the target has a record file, possibly without a backend
+	plain       tfcli.InitializedBackend // the plain tool's
+	plainFile   Write                    // see Note.PlainFile
 
 	line       tfcli.CommandLine // of init
 	byHand     bool              // init is the user's command
@@ -38,10 +38,10 @@ type factors struct {
 
 // decision says what to record before init, and what to tell it.
 type decision struct {
-	adopt     bool           // copy the plain tool's record
-	moved     *tfcli.Backend // a local backend with absolute paths, whose working directory changes
-	record    tfcli.Record   // what init is to find
-	rewrite   bool           // record differs from the file
+	adopt     bool                     // copy the plain tool's record
+	moved     *tfcli.Backend           // a local backend with absolute paths, whose working directory changes
+	record    tfcli.InitializedBackend // what init is to find
+	rewrite   bool                     // record differs from the file
 	note      Note
 	settings  tfcli.Settings // for -backend-config; with nil, init keeps the recorded ones
 	files     []string       // for -backend-config, before settings
@@ -69,7 +69,7 @@ func decide(f factors) (decision, error) {
 	}
 	d = f.keepTyped(f.relocate(f.follow(d)))
 	if f.isUpstream && f.line.Has("backend-config") { // it is read with the shell's settings, also if they are a change
-		d.record, d.rewrite = tfcli.Record{}, true
+		d.record, d.rewrite = tfcli.InitializedBackend{}, true
 	}
 	d = f.chooseSettings(d)
 	if err := f.checkPlain(d); err != nil {
@@ -225,7 +225,7 @@ func (f factors) relocate(d decision) decision {
 }
 
 // respell records a local backend with its paths as the configuration spells them, where they mean the same.
-func (f factors) respell(absolute tfcli.Backend) tfcli.Record {
+func (f factors) respell(absolute tfcli.Backend) tfcli.InitializedBackend {
 	b := absolute.With(nil)
 	written := f.Effective()
 	for name := range tfcli.LocalDefaults {
@@ -236,7 +236,7 @@ func (f factors) respell(absolute tfcli.Backend) tfcli.Record {
 		}
 	}
 	needsNoRecord := f.isImplicit() && len(b.Config.With(nil)) == 0
-	return tfcli.Record{Backend: b, Found: !needsNoRecord}
+	return tfcli.InitializedBackend{Backend: b, Found: !needsNoRecord}
 }
 
 // chooseSettings passes settings only where that is necessary. Any make init forget those that -backend-config has
@@ -316,7 +316,7 @@ func (f factors) sparesDefaultState() bool {
 }
 
 func (d decision) withRecord(b tfcli.Backend) decision {
-	d.record = tfcli.Record{Backend: b, Found: true}
+	d.record = tfcli.InitializedBackend{Backend: b, Found: true}
 	d.rewrite = true
 	return d
 }

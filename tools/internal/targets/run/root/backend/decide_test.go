@@ -32,11 +32,11 @@ type situation struct {
 
 func (s situation) factors(t *testing.T) factors {
 	dir := filepath.Join(t.TempDir(), "live")
-	record := func(text string) tfcli.Record {
+	record := func(text string) tfcli.InitializedBackend {
 		if text == "" {
-			return tfcli.Record{Backend: tfcli.Backend{Type: tfcli.Local}}
+			return tfcli.InitializedBackend{Backend: tfcli.Backend{Type: tfcli.Local}}
 		}
-		return tfcli.Record{Backend: tfcli.Backend{Type: "s3", Config: settings(s.block + " " + text)}, Found: true}
+		return tfcli.InitializedBackend{Backend: tfcli.Backend{Type: "s3", Config: settings(s.block + " " + text)}, Found: true}
 	}
 	f := factors{
 		Setup: Setup{

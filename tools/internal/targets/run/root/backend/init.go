@@ -169,7 +169,7 @@ func (i *Init) factors(line tfcli.CommandLine, byHand bool) factors {
 	f := factors{
 		Setup:           i.binding.Setup,
 		note:            OwnNote(i.target),
-		record:          i.target.Store.Record(),
+		record:          i.target.Store.Initialized(),
 		typed:           map[string]string{},
 		initialized:     fsutil.Exists(i.target.Store.Data(tfcli.RecordFile)),
 		plain:           PlainRecord(i.target),

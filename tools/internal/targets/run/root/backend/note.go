@@ -38,7 +38,7 @@ const unknownAttributes = "unknown"
 // ReadNote returns the note in the store of any target of the checkout.
 func ReadNote(t *target.Root, store target.Store) (n Note) {
 	fsutil.LoadJSON(store.Binding("backend.json"), &n)
-	if n.Dir == "" && store.Record().Found {
+	if n.Dir == "" && store.Initialized().Found {
 		n.Dir = compat.RecordDir(t, store)
 	}
 	return n

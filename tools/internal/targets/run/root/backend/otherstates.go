@@ -15,7 +15,9 @@ import (
 )
 
 // PlainRecord returns the backend that the plain tool has initialized in the module's directory.
-func PlainRecord(t *target.Root) tfcli.Record { return tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)) }
+func PlainRecord(t *target.Root) tfcli.InitializedBackend {
+	return tfcli.ReadInitializedBackend(t.PlainData(tfcli.RecordFile))
+}
 
 // OtherStates returns the backends besides own that may have the state of this root, with absolute paths.
 func OtherStates(b *Binding, own tfcli.Backend) (others []tfcli.Backend) {
@@ -87,7 +89,7 @@ func isOwned(t *target.Root, file string) bool {
 		if !isDeclared {
 			continue
 		}
-		if dir := ReadNote(t, other).Dir; dir != "" && other.Record().In(filepath.Join(t.Checkout, dir)).StateFile(Workspace(t)) == file {
+		if dir := ReadNote(t, other).Dir; dir != "" && other.Initialized().In(filepath.Join(t.Checkout, dir)).StateFile(Workspace(t)) == file {
 			return true
 		}
 	}

@@ -36,7 +36,7 @@ func readSelections(t *target.Root) selections {
 	if t.IsDeclared() {
 		s.declared = cmp.Or(t.Workspace, t.Env["TF_WORKSPACE"], tfcli.DefaultWorkspace)
 	}
-	if t.Store.Record().IsHosted() {
+	if t.Store.Initialized().IsHosted() {
 		s.hosted = ReadSelection(t.Store.Data(tfcli.SelectionFile))
 	}
 	return s

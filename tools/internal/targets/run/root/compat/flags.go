@@ -11,7 +11,7 @@ import (
 
 // Flags returns the flags that a plan of format generation 3 or earlier may have had, which its record lacks. variables are those
 // of a run without flags. In doubt it names -var.
-func Flags(record savedplan.Record, plan tfcli.PlanFile, variables map[string]config.Variable) (flags savedplan.Flags) {
+func Flags(record savedplan.Description, plan tfcli.PlanFile, variables map[string]config.Variable) (flags savedplan.Flags) {
 	for _, name := range plan.Flags {
 		flags = append(flags, savedplan.Flag{Name: name})
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // CheckState stops a run whose backend is empty while the plain tool has state for the module elsewhere, or whose state is a copy.
-func CheckState(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.Record) error {
+func CheckState(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.ModuleEntry) error {
 	if err := checkCopy(ctx, b, line, modules); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func probe(ctx context.Context, b *backend.Binding, other tfcli.Backend) []tfcli
 	}
 	// This fails for the providers of the state, when the backend is ready.
 	out, _ := r.Command(ctx, tfcli.Command("init").With(tfcli.Option("plugin-dir", b.Target.Store.EmptyMirror()))).CombinedOutput()
-	record := tfcli.ReadRecord(filepath.Join(r.DataDir, tfcli.RecordFile))
+	record := tfcli.ReadInitializedBackend(filepath.Join(r.DataDir, tfcli.RecordFile))
 	if !record.Found {
 		return nil
 	}

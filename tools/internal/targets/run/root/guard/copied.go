@@ -16,7 +16,7 @@ import (
 
 // checkCopy stops a root whose local state was copied from or to another root's. It reads all such states, so it does that once for each
 // lineage, which includes the first plan of a copy. //tf:roots compares all roots by itself, but cannot decrypt their states.
-func checkCopy(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.Record) error {
+func checkCopy(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.ModuleEntry) error {
 	t := b.Target
 	file := b.LocalState()
 	if file == "" || !line.PlansOrApplies() {
@@ -40,7 +40,7 @@ func checkCopy(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, 
 }
 
 // decrypted reads a state file with the target's keys, which a copy has too. The state stays encrypted if they do not fit.
-func decrypted(ctx context.Context, b *backend.Binding, file string, modules []config.Record) tfcli.State {
+func decrypted(ctx context.Context, b *backend.Binding, file string, modules []config.ModuleEntry) tfcli.State {
 	stored := tfcli.ReadState(file)
 	if stored.Encrypted == "" {
 		return stored

@@ -16,7 +16,7 @@ import (
 // Plans stops the plans of a target that would create a moved root's resources again, or change those of another root.
 type Plans struct {
 	binding  *backend.Binding
-	modules  []config.Record
+	modules  []config.ModuleEntry
 	recorded func() *neighbors.Recorded
 	sharer   func() *neighbors.Sharer
 
@@ -24,7 +24,7 @@ type Plans struct {
 }
 
 // NewPlans reads nothing yet. The backend must be initialized before a method is called.
-func NewPlans(ctx context.Context, b *backend.Binding, modules []config.Record) *Plans {
+func NewPlans(ctx context.Context, b *backend.Binding, modules []config.ModuleEntry) *Plans {
 	ctx = context.WithoutCancel(ctx) // a session outlives the context of its set-up
 	g := &Plans{binding: b, modules: modules}
 	g.recorded = sync.OnceValue(func() *neighbors.Recorded { return neighbors.ReadRecorded(ctx, b.Target) })

@@ -6,7 +6,7 @@ import (
 )
 
 // CheckExcluded fails if a required provider or an installed module has a release that exclude_versions has gained since the last lock.
-func (p *Providers) CheckExcluded(modules []config.Record) error {
+func (p *Providers) CheckExcluded(modules []config.ModuleEntry) error {
 	used := stage.Used{}
 	for a := range p.required {
 		if chosen := p.offered[a]; chosen != nil {

@@ -21,7 +21,9 @@ import (
 )
 
 // Open initializes the backend of a source in a temporary directory, and reads its state. modules are those of the configuration.
-func Open(ctx context.Context, b *backend.Binding, source Source, line tfcli.CommandLine, modules []config.Record) (Remote, Snapshot, error) {
+func Open(
+	ctx context.Context, b *backend.Binding, source Source, line tfcli.CommandLine, modules []config.ModuleEntry,
+) (Remote, Snapshot, error) {
 	if source.backend.Type == tfcli.Cloud {
 		old, workspace, err := stateaddr.Reach(source.Address.Reference(), b.Checkout)
 		if err != nil {
@@ -66,7 +68,7 @@ func initElsewhere(ctx context.Context, b *backend.Binding, source Source, line 
 	// When the backend is ready, this may yet fail for a missing workspace, an encrypted state or the state's providers.
 	flags := append(fromConfig(line, b.Target.Caller), tfcli.Option("plugin-dir", b.Target.Store.EmptyMirror()), tfcli.Option("input", "false"))
 	errInit := remote.run(ctx, tfcli.Command("init").With(flags...))
-	record := tfcli.ReadRecord(filepath.Join(r.DataDir, tfcli.RecordFile))
+	record := tfcli.ReadInitializedBackend(filepath.Join(r.DataDir, tfcli.RecordFile))
 	if !record.Found {
 		return remote, errors.Join(errInit, errors.New("give the settings that the old backend lacks with -from-config=NAME=VALUE"))
 	}
@@ -79,7 +81,7 @@ func initElsewhere(ctx context.Context, b *backend.Binding, source Source, line 
 }
 
 // copyConfiguration puts the root module into a runner's directory, where an override file replaces its backend.
-func copyConfiguration(b *backend.Binding, r *runner.Runner, modules []config.Record) error {
+func copyConfiguration(b *backend.Binding, r *runner.Runner, modules []config.ModuleEntry) error {
 	entries, err := os.ReadDir(b.Dir)
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ func (r Remote) run(ctx context.Context, line tfcli.CommandLine) error {
 }
 
 func (r Remote) workspaces(ctx context.Context) ([]string, error) {
-	if tfcli.ReadRecord(filepath.Join(r.runner.DataDir, tfcli.RecordFile)).Type == "http" { // it refuses the command
+	if tfcli.ReadInitializedBackend(filepath.Join(r.runner.DataDir, tfcli.RecordFile)).Type == "http" { // it refuses the command
 		return []string{tfcli.DefaultWorkspace}, nil
 	}
 	out, err := r.runner.Query(ctx, "workspace list")

@@ -54,7 +54,7 @@ func movesToCloud(b *backend.Binding, line tfcli.CommandLine) bool {
 	if b.Declared == nil || b.Written().Type != tfcli.Cloud || line.Enabled("reconfigure") || line.Disabled("backend") {
 		return false
 	}
-	record := b.Target.Store.Record()
+	record := b.Target.Store.Initialized()
 	if !record.Found {
 		plain := backend.PlainRecord(b.Target)
 		return b.HasDefaultState() || plain.Found && plain.Type != tfcli.Cloud
@@ -132,7 +132,7 @@ func inheritAccess(old, other tfcli.Backend) tfcli.Backend {
 
 // recordedSource returns the state that the root has last used in this checkout, and whether it now has another.
 func recordedSource(b *backend.Binding, wanted tfcli.Backend) (source Source, hasLeft bool) {
-	record := b.Target.Store.Record()
+	record := b.Target.Store.Initialized()
 	workspace := backend.LastWorkspace(b.Target)
 	source = NewSource(b, Recorded, record.In(filepath.Join(b.Checkout, cmp.Or(backend.OwnNote(b.Target).Dir, b.Target.Show(b.Dir)))), workspace)
 	if !record.Found {

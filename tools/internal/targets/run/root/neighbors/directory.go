@@ -41,12 +41,12 @@ func readDirectory(dir string) (file string, targets directoryTargets) {
 // choiceOf returns directoryTarget.Choice. It is empty if the code alone gives the target its state.
 func choiceOf(t *target.Root) string {
 	note, workspace := backend.OwnNote(t), backend.StoredWorkspace(t)
-	hasSettings := t.Store.Record().Found && !note.AsWritten && !note.Follows
+	hasSettings := t.Store.Initialized().Found && !note.AsWritten && !note.Follows
 	hasWorkspace := backend.HasSelected(t) && workspace != tfcli.DefaultWorkspace
 	if t.IsDeclared() || !hasSettings && !hasWorkspace {
 		return ""
 	}
-	return digest.Of(workspace, backend.WithoutCredentials(t.Store.Record().Config))
+	return digest.Of(workspace, backend.WithoutCredentials(t.Store.Initialized().Config))
 }
 
 // FollowDirectory gives a target that has never run the workspace and the settings that its directory had under a label which is gone.

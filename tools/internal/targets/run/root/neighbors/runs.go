@@ -22,7 +22,7 @@ func runOf(t *target.Root, store target.Store) (_ run, hasRun bool) {
 	note := backend.ReadNote(t, store)
 	return run{
 		isDeclared: note.Declared,
-		backend:    store.Record().Backend,
+		backend:    store.Initialized().Backend,
 		dir:        filepath.Join(t.Checkout, note.Dir),
 		workspace:  cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),
 	}, note.HasRun()

@@ -99,7 +99,7 @@ type likeness struct {
 func compareStates(b *backend.Binding, own, other *deployment.Evaluated) likeness {
 	t, actual, written := b.Target, b.Address(), own.State.Address
 	isAsWritten := actual.IsKnown() && actual.Location == written.Location
-	isCompleted := t.Store.Record().Config.Includes(own.State.Backend().Config)
+	isCompleted := t.Store.Initialized().Config.Includes(own.State.Backend().Config)
 	hasSameURL := urlOf(own) != "" && urlOf(own) == urlOf(other) && isCompleted
 	hasSameDir := workspaceDirOf(t, own) != "" && workspaceDirOf(t, own) == workspaceDirOf(t, other)
 	hasSameOutline := own.State.Outline().Same(other.State.Outline())
@@ -147,7 +147,7 @@ func lastAddress(b *backend.Binding, label, module string) stateaddr.Address {
 	last, hasRun := runOf(t, target.NewStore(t.Checkout, label))
 	if dir := filepath.Join(t.Checkout, module); !hasRun && module != "" && dir != t.Source {
 		data := filepath.Join(dir, stage.DataFolder)
-		last = run{dir: dir, backend: tfcli.ReadRecord(filepath.Join(data, tfcli.RecordFile)).Backend}
+		last = run{dir: dir, backend: tfcli.ReadInitializedBackend(filepath.Join(data, tfcli.RecordFile)).Backend}
 		last.workspace = backend.ReadSelection(filepath.Join(data, tfcli.SelectionFile))
 	}
 	if len(last.backend.Config) == 0 {

@@ -51,7 +51,7 @@ func (s *Session) checkSpelling(ctx context.Context) error {
 }
 
 func (s *Session) usesWorkingDir() bool {
-	for _, record := range append([]config.Record{{Dir: "."}}, s.Config.Records...) {
+	for _, record := range append([]config.ModuleEntry{{Dir: "."}}, s.Config.Records...) {
 		dir := filepath.Join(s.Dir.Path(), record.Dir)
 		entries, _ := os.ReadDir(dir)
 		for _, entry := range entries {

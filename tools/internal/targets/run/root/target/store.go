@@ -109,8 +109,10 @@ func (s Store) Binding(name ...string) string {
 // Data returns TF_DATA_DIR, or a file in it.
 func (s Store) Data(name ...string) string { return s.Binding("data", filepath.Join(name...)) }
 
-// Record reads terraform's record of the initialized backend.
-func (s Store) Record() tfcli.Record { return tfcli.ReadRecord(s.Data(tfcli.RecordFile)) }
+// Initialized reads terraform's record of the initialized backend.
+func (s Store) Initialized() tfcli.InitializedBackend {
+	return tfcli.ReadInitializedBackend(s.Data(tfcli.RecordFile))
+}
 
 // Path returns one of the other files.
 func (s Store) Path(name string) string { return filepath.Join(s.own, name) }

@@ -13,8 +13,8 @@ import (
 
 const schema = 1
 
-// Record describes the last apply. The zero value says that there was none.
-type Record struct {
+// LastApply describes the last apply. The zero value says that there was none.
+type LastApply struct {
 	Schema   int             `json:"schema"`
 	Commit   string          `json:"commit,omitempty"`
 	Complete bool            `json:"complete"`           // every root in Scope is as Commit describes it
@@ -31,7 +31,7 @@ type Root struct {
 }
 
 // Snapshot returns the roots as the code described them.
-func (r Record) Snapshot() deployment.Snapshot {
+func (r LastApply) Snapshot() deployment.Snapshot {
 	s := deployment.Snapshot{Addresses: map[string]stateaddr.Address{}, Modules: map[string]string{}}
 	for label, root := range r.Roots {
 		s.Addresses[label] = root.State
@@ -41,7 +41,7 @@ func (r Record) Snapshot() deployment.Snapshot {
 }
 
 // Located returns Root.Located by label.
-func (r Record) Located() map[string]stateaddr.Address {
+func (r LastApply) Located() map[string]stateaddr.Address {
 	addresses := map[string]stateaddr.Address{}
 	for label, root := range r.Roots {
 		addresses[label] = root.Located
@@ -58,7 +58,7 @@ type Planning struct {
 
 // Started returns the record for the time in which the plans are applied. It forgets no root. A root without a plan keeps its former
 // address, because nothing has checked yet that its state has come along.
-func (r Record) Started(p Planning) Record {
+func (r LastApply) Started(p Planning) LastApply {
 	roots := map[string]Root{}
 	for _, label := range p.Summary.Deleted {
 		roots[label] = Root{}
@@ -72,11 +72,11 @@ func (r Record) Started(p Planning) Record {
 			roots[result.Label] = rootOf(p.Now, result.Label, result.State)
 		}
 	}
-	return Record{Schema: schema, Commit: p.Commit, Scope: p.Scope, Roots: roots}
+	return LastApply{Schema: schema, Commit: p.Commit, Scope: p.Scope, Roots: roots}
 }
 
 // Completed returns the record for the time after all plans are applied. It drops the deleted roots.
-func (r Record) Completed(p Planning) Record {
+func (r LastApply) Completed(p Planning) LastApply {
 	roots := map[string]Root{}
 	for label := range p.Now.Addresses {
 		if former := r.Roots[label]; former.Located.Backend != "" {
@@ -89,7 +89,7 @@ func (r Record) Completed(p Planning) Record {
 		roots[result.Label] = rootOf(p.Now, result.Label, result.State)
 	}
 	isPartial := slices.ContainsFunc(p.Summary.Roots, func(result summary.Result) bool { return result.Partial })
-	return Record{Schema: schema, Commit: p.Commit, Complete: !isPartial, Scope: p.Scope, Roots: roots}
+	return LastApply{Schema: schema, Commit: p.Commit, Complete: !isPartial, Scope: p.Scope, Roots: roots}
 }
 
 func rootOf(s deployment.Snapshot, label string, located stateaddr.Address) Root {

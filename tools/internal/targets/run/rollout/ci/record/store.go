@@ -46,7 +46,7 @@ func (s Store) version(ctx context.Context) (Version, error) {
 }
 
 // Read returns the record that the remote has now.
-func (s Store) Read(ctx context.Context) (r Record, v Version, err error) {
+func (s Store) Read(ctx context.Context) (r LastApply, v Version, err error) {
 	if v, err = s.version(ctx); err != nil {
 		return r, v, fmt.Errorf("cannot read the record of what is applied: %w", err)
 	}
@@ -72,7 +72,7 @@ func (s Store) Read(ctx context.Context) (r Record, v Version, err error) {
 	return r, v, nil
 }
 
-func (s Store) readRef(ctx context.Context, object string) (r Record, err error) {
+func (s Store) readRef(ctx context.Context, object string) (r LastApply, err error) {
 	if err := s.fetch(ctx, s.Ref()); err != nil {
 		return r, err
 	}
@@ -104,7 +104,7 @@ func (s Store) Check(ctx context.Context, old Version) error {
 
 // Swap replaces the record if it still has a version, and else returns ErrOvertaken. It deletes the tag in the same push, so that an
 // earlier workflow refuses its pending plans and then plans every root.
-func (s Store) Swap(ctx context.Context, old Version, r Record, subject string) (Version, error) {
+func (s Store) Swap(ctx context.Context, old Version, r LastApply, subject string) (Version, error) {
 	if err := s.Check(ctx, old); err != nil {
 		return old, err
 	}

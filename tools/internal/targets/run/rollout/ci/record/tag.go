@@ -10,15 +10,15 @@ const tagRef = "refs/tags/applied"
 
 // readTag reads every form that the tag has had. At first it was on the applied commit itself. Later it was on an empty commit whose
 // subject is that commit, or any other text during an apply, and whose body may list the roots.
-func (s Store) readTag(ctx context.Context, object string) (Record, error) {
+func (s Store) readTag(ctx context.Context, object string) (LastApply, error) {
 	if err := s.fetch(ctx, tagRef); err != nil {
-		return Record{}, err
+		return LastApply{}, err
 	}
 	commit, err := s.Git.Line(ctx, "rev-parse", "--verify", object+"^{commit}")
 	if err != nil {
-		return Record{}, err
+		return LastApply{}, err
 	}
-	r := Record{Schema: schema, Roots: map[string]Root{}}
+	r := LastApply{Schema: schema, Roots: map[string]Root{}}
 	files, err := s.Git.Run(ctx, "ls-tree", "--full-tree", commit)
 	if err != nil {
 		return r, err
