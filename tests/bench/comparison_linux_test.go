@@ -33,7 +33,7 @@ func newComparison(b *testing.B, planned string) *comparison {
 		Bazel: testtools.RequireBazel(b), Dir: b.TempDir(), OutputBase: b.TempDir(), RepositoryCache: b.TempDir(),
 		Env: append(os.Environ(), "CHECKPOINT_DISABLE=1"),
 	}
-	c := &comparison{monorepo: monorepo{B: b, ws: ws}, s3: testtools.StartIsolatedS3(b), tools: b.TempDir(), planned: planned}
+	c := &comparison{B: b, ws: ws, s3: testtools.StartIsolatedS3(b), tools: b.TempDir(), planned: planned}
 	c.archives = b.TempDir()
 	c.reg = registry.Start(b) // now that loopback is up
 	b.Cleanup(func() {

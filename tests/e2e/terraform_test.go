@@ -73,7 +73,7 @@ func (p *project) pluginDirs(target string) []string {
 func (p *project) outputs(target string) []string {
 	p.t.Helper()
 	var files []string
-	for _, name := range strings.Fields(p.pass("cquery", "--output=files", target).Stdout) {
+	for name := range strings.FieldsSeq(p.pass("cquery", "--output=files", target).Stdout) {
 		path := filepath.Join(p.ws.Dir, "bazel-ws", name)
 		if rest, ok := strings.CutPrefix(name, "external/"); ok {
 			path = filepath.Join(p.ws.OutputBase, "external", rest)

@@ -162,7 +162,7 @@ func (s *sequence) edit() {
 func (s *sequence) states() map[string]string {
 	states := map[string]string{}
 	files, _ := s.sh(0, "find model .bazel-tf -name '*.tfstate' 2>/dev/null || true")
-	for _, file := range strings.Fields(files) {
+	for file := range strings.FieldsSeq(files) {
 		if input := s.inputs(s.read(file)); input != "" {
 			states[file] = input
 		}

@@ -130,7 +130,7 @@ type storedState struct{ Lineage, Inputs string }
 func (s stored) states() map[string]storedState {
 	states := map[string]storedState{}
 	files, _ := s.sh(0, "find . -name '*.tfstate'")
-	for _, file := range strings.Fields(files) {
+	for file := range strings.FieldsSeq(files) {
 		if lineage := s.parseState(s.read(file)).Lineage; lineage != "" && !strings.Contains(s.read(file), `"backend": {`) {
 			states[filepath.Clean(file)] = storedState{lineage, s.inputs(s.read(file))}
 		}

@@ -51,7 +51,7 @@ func TestWorkflowSyntax(t *testing.T) {
 
 // A commit that a workflow has pushed starts no run, so a person has to be able to start one.
 func TestDispatchWithoutInputsPlans(t *testing.T) {
-	r := runner{monorepo: monorepo{TB: t}}
+	r := runner{TB: t}
 	var w struct {
 		On struct {
 			Dispatch struct {

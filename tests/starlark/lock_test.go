@@ -2,6 +2,7 @@ package starlark_test
 
 import (
 	"encoding/json"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -48,9 +49,7 @@ func analyze(
 		"requirements": l{},
 		"repair":       "repair me",
 	}
-	for name, value := range attrs {
-		all[name] = value
-	}
+	maps.Copy(all, attrs)
 	ctx := fakebazel.Struct{
 		"actions": fakebazel.Struct{
 			"declare_file": method("declare_file", func(args l, _ m) any { return file("live/" + args[0].(string)) }),

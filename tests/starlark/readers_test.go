@@ -3,6 +3,7 @@ package starlark_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -38,9 +39,7 @@ func TestBothReadersAgreeOnProvidersJSON(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
 	facts := recorded(randomSource, "3.3.2")
-	for key, value := range moduleFacts() {
-		facts[key] = value
-	}
+	maps.Copy(facts, moduleFacts())
 	read := func(text string) (*evaluation, error) {
 		files := fakebazel.Files{"/ws/providers.json": text}
 		e := &evaluation{t: t, tag: m{"platforms": twoPlatforms}, facts: facts, files: files, parses: true}

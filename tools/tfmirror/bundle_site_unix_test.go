@@ -103,7 +103,7 @@ type site struct {
 var idleTool = []byte("#!/bin/sh\necho the locked tool\n")
 
 func newSite(t *testing.T, tool provider.Tool, program []byte) *site {
-	h := &timeline{T: t, historyTools: historyTools{path: os.Getenv("PATH")}, random: rand.New(rand.NewPCG(1, 1))}
+	h := &timeline{T: t, path: os.Getenv("PATH"), random: rand.New(rand.NewPCG(1, 1))}
 	w := team{T: t, reg: registry.Start(t), tool: tool, platform: hostPlatform}
 	h.colleague = h.newWorkingCopy(w, &releases{providers: map[string]*registry.Version{}, contents: map[string]string{}})
 	s := &site{workingCopy: h.colleague, bundle: filepath.Join(t.TempDir(), "Jo's bundle")}

@@ -61,7 +61,7 @@ func TestUncommittedDefaultRootIsRemoved(t *testing.T) {
 
 func TestJSONHasWholeWarnings(t *testing.T) {
 	w := newTeam(t)
-	for _, dir := range strings.Fields("a b c d e f g last") {
+	for dir := range strings.FieldsSeq("a b c d e f g last") {
 		w.write(dir+"/main.tf", "terraform {\n  backend \"s3\" {}\n}\n")
 	}
 	if out := w.sync(0); strings.Contains(out, "g, last") {

@@ -46,7 +46,7 @@ func (w *catalogTeam) expectStacksOfSample() {
 	for stack, version := range map[string]string{"live/dev": "4.0.0", "live/prod": "3.0.0"} {
 		for _, unit := range []string{"db", "env/.terragrunt-stack/net"} {
 			dir := stack + "/.terragrunt-stack/" + unit
-			need := former.Need{Requirement: pin.Requirement{Kind: pin.Module, Source: catalogBranch}, Homes: []string{dir}, WithUnit: true}
+			need := former.Need{Kind: pin.Module, Source: catalogBranch, Homes: []string{dir}, WithUnit: true}
 			own := cmp.Or(w.recordInRun(dir, need).All().Of(catalogBranch).Versions()...) // only a pin has one in the former format
 			w.expectSame("commit of "+dir, w.released[version], cmp.Or(own, w.facts().Decision(fact.ModulePackageKey(catalogBranch))))
 			w.expectUnit(dir, version, version)

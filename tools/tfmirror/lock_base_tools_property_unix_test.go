@@ -89,7 +89,7 @@ func (r releaseRun) isTroubled() bool { return r.hasWarned || r.version == "" }
 func newReleaseHistory(t *testing.T, seed uint64, terragrunt string) *releaseHistory {
 	t.Parallel()
 	h := &releaseHistory{terragrunt: terragrunt, versionFile: ".terraform-version"}
-	h.timeline = &timeline{T: t, historyTools: historyTools{path: os.Getenv("PATH")}, random: rand.New(rand.NewPCG(seed, 0))}
+	h.timeline = &timeline{T: t, path: os.Getenv("PATH"), random: rand.New(rand.NewPCG(seed, 0))}
 	w := team{T: t, reg: registry.Start(t), tool: provider.Terraform, platform: hostPlatform}
 	if seed%3 == 0 {
 		w.tool, h.versionFile = provider.OpenTofu, ".opentofu-version"

@@ -17,7 +17,7 @@ import (
 func TestBotEditsOnlyLockFile(t *testing.T) {
 	terraform := testtools.Terraform(t)
 	t.Parallel()
-	h := &timeline{T: t, historyTools: historyTools{path: os.Getenv("PATH")}}
+	h := &timeline{T: t, path: os.Getenv("PATH")}
 	w := team{T: t, reg: registry.Start(t), tool: provider.Terraform, platform: hostPlatform}
 	c := h.newWorkingCopy(w, &releases{
 		toolScript: fmt.Sprintf("#!/bin/sh\nexec %q \"$@\"\n", terraform),

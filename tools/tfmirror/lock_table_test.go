@@ -13,7 +13,7 @@ import (
 func TestTableOfEnvironments(t *testing.T) {
 	w := newPatternTeam(t)
 	w.publish("net", "1.0.0")
-	for _, dir := range strings.Fields("dev/app dev/db prod/app prod/old") {
+	for dir := range strings.FieldsSeq("dev/app dev/db prod/app prod/old") {
 		w.root(dir, "widget", "~> 1.0", "net", "~> 1.0")
 	}
 	w.lock(0)

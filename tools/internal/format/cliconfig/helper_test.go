@@ -32,7 +32,7 @@ func TestFindHelper(t *testing.T) {
 		{x + "/directory " + x + "y x terraform-provider-x", ""},
 	} {
 		files := map[string]string{rc: useHelper}
-		for _, name := range strings.Fields(test.there) {
+		for name := range strings.FieldsSeq(test.there) {
 			files[dir+name] = ""
 		}
 		c := Load(provider.Terraform, linux(files))

@@ -66,8 +66,7 @@ func (c *Config) readFile(path string) bool {
 
 // reason returns the cause of a file error without the path, which the message names already.
 func reason(err error) error {
-	var pathError *fs.PathError
-	if errors.As(err, &pathError) {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return pathError.Err
 	}
 	return err

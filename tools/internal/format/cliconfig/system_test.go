@@ -57,7 +57,7 @@ func TestFiles(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			files := map[string]string{}
-			for _, path := range strings.Fields(test.there) {
+			for path := range strings.FieldsSeq(test.there) {
 				files[path] = ""
 			}
 			s := system(test.goos, files, strings.Fields(test.environ)...)

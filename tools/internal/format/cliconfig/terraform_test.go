@@ -151,7 +151,7 @@ func compare(t *testing.T, tool provider.Tool, program string, test realCase) {
 		files[filepath.Join(work, path)] = ""
 	}
 	environ := []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "CHECKPOINT_DISABLE=1"}
-	for _, pair := range strings.Fields(test.environ) {
+	for pair := range strings.FieldsSeq(test.environ) {
 		environ = append(environ, strings.ReplaceAll(pair, "{HOME}", home))
 	}
 	reg := registry.Start(t, "mirror.example")

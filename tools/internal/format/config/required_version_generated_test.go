@@ -21,7 +21,7 @@ func TestGeneratedToolRequirements(t *testing.T) {
 			t.Fatalf("%+v is invalid", c)
 		}
 		var got []bool
-		for _, required := range (&gatherer{Options: Options{Tool: provider.OpenTofu}}).readCopy(u).toolRequirements {
+		for _, required := range (&gatherer{Tool: provider.OpenTofu}).readCopy(u).toolRequirements {
 			got = append(got, required.Excludes(provider.OpenTofu, "1.12.6"))
 		}
 		if !slices.Equal(got, c.excludes) {

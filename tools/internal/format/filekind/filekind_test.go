@@ -63,7 +63,7 @@ func TestNames(t *testing.T) {
 			wants[provider.Terraform] = ""
 		}
 		for tool, want := range wants {
-			for _, name := range strings.Fields(c.names) {
+			for name := range strings.FieldsSeq(c.names) {
 				if got := kindsOf(name, tool); got != want {
 					t.Errorf("%s with %s: got %q, want %q", name, tool, got, want)
 				}
@@ -74,7 +74,7 @@ func TestNames(t *testing.T) {
 
 func TestLoadedFilesAndTheirOrder(t *testing.T) {
 	isFile := map[string]bool{"directory.tf": false, "z.tofu": false, GeneratedPrefix + "override.tf": true}
-	for _, name := range strings.Fields("a_override.tf main.tf main.tofu main.tf.json z.tf a.tftest.hcl a.tofutest.hcl b.tftest.hcl") {
+	for name := range strings.FieldsSeq("a_override.tf main.tf main.tofu main.tf.json z.tf a.tftest.hcl a.tofutest.hcl b.tftest.hcl") {
 		isFile[name] = true
 	}
 	for _, c := range []struct {

@@ -23,7 +23,7 @@ func locked(t testing.TB, source, version, constraints, hashes string) Locked {
 	v, err := provider.ParseVersion(version)
 	must(t, err)
 	e := Locked{Provider: a, Version: v, Constraints: constraints}
-	for _, text := range strings.Fields(hashes) {
+	for text := range strings.FieldsSeq(hashes) {
 		h, err := provider.ParseHash(text)
 		must(t, err)
 		e.Hashes = append(e.Hashes, h)

@@ -11,7 +11,7 @@ import (
 // lockWith takes entries such as "a:1.0.0:12", in which each digit stands for a checksum.
 func lockWith(t *testing.T, entries string) *DependencyLock {
 	var text strings.Builder
-	for _, entry := range strings.Fields(entries) {
+	for entry := range strings.FieldsSeq(entries) {
 		parts := strings.Split(entry, ":")
 		fmt.Fprintf(&text, "provider \"registry.terraform.io/acme/%s\" {\nversion = %q\nhashes = [\n", parts[0], parts[1])
 		for _, digit := range parts[2] {

@@ -146,8 +146,8 @@ func ParseHost(given string) (string, error) {
 		return "", err
 	}
 	name, _, _ := strings.Cut(string(host), ":")
-	if strings.HasSuffix(name, ".") {
-		return "", fmt.Errorf("it ends with a dot; write %q", strings.TrimSuffix(name, "."))
+	if before, ok := strings.CutSuffix(name, "."); ok {
+		return "", fmt.Errorf("it ends with a dot; write %q", before)
 	}
 	if again, err := svchost.ForComparison(svchost.ForDisplay(string(host))); err != nil || again != host {
 		return "", fmt.Errorf("it normalizes to %q, which is not a valid hostname", host)

@@ -46,12 +46,12 @@ func TestAllows(t *testing.T) {
 	t.Parallel()
 	for _, row := range admitted {
 		c := mustConstraint(t, row.constraint)
-		for _, text := range strings.Fields(row.yes) {
+		for text := range strings.FieldsSeq(row.yes) {
 			if !c.Allows(mustVersion(t, text)) {
 				t.Errorf("%s: %q refuses %s", row.rule, row.constraint, text)
 			}
 		}
-		for _, text := range strings.Fields(row.no) {
+		for text := range strings.FieldsSeq(row.no) {
 			if c.Allows(mustVersion(t, text)) {
 				t.Errorf("%s: %q admits %s", row.rule, row.constraint, text)
 			}

@@ -79,7 +79,7 @@ func TestKeepVersions(t *testing.T) {
 		{"3.5.1 3.6.3", "~> 3.5", "3.6.3"},        // one was removed
 	} {
 		var former []Version
-		for _, text := range strings.Fields(test.former) {
+		for text := range strings.FieldsSeq(test.former) {
 			v, err := ParseVersion(text)
 			must(t, err)
 			former = append(former, v)
@@ -101,7 +101,7 @@ func TestKeepVersions(t *testing.T) {
 func TestNewest(t *testing.T) {
 	t.Parallel()
 	var versions []Version
-	for _, text := range strings.Fields("3.1.3 3.3.2 3.3.2+m 4.0.0-beta1 3.2.0") {
+	for text := range strings.FieldsSeq("3.1.3 3.3.2 3.3.2+m 4.0.0-beta1 3.2.0") {
 		v, err := ParseVersion(text)
 		must(t, err)
 		versions = append(versions, v)

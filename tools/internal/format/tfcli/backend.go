@@ -66,7 +66,7 @@ type InitializedBackend struct {
 func ReadInitializedBackend(file string) InitializedBackend {
 	var content struct{ Backend Backend }
 	if !fsutil.LoadJSON(file, &content) || content.Backend.Type == "" {
-		return InitializedBackend{Backend: Backend{Type: Local}}
+		return InitializedBackend{Type: Local}
 	}
 	return InitializedBackend{Backend: content.Backend, Found: true}
 }

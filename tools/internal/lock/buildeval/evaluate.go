@@ -127,8 +127,7 @@ func (w *Workspace) load(from, label string) starlark.StringDict {
 
 // macroFiles returns the .bzl files in the call stack of an error.
 func (w *Workspace) macroFiles(err error) (files []syntax.Node) {
-	var failure *starlark.EvalError
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*starlark.EvalError](err); ok {
 		for _, frame := range failure.CallStack {
 			if f := w.parsed[frame.Pos.Filename()]; f != nil {
 				files = append(files, f)

@@ -50,7 +50,7 @@ func Format(f *rule.File, former []build.Expr) []byte {
 		if i := slices.Index(f.File.Stmt, statement); i >= 0 {
 			next = max(next, i+1)
 		} else if comments := slices.Concat(statement.Comment().Before, statement.Comment().After); len(comments) > 0 {
-			f.File.Stmt = slices.Insert(f.File.Stmt, next, build.Expr(&build.CommentBlock{Comments: build.Comments{After: comments}}))
+			f.File.Stmt = slices.Insert(f.File.Stmt, next, build.Expr(&build.CommentBlock{After: comments}))
 			next++
 		}
 	}

@@ -63,7 +63,7 @@ func (directive checkDirective) read(f *rule.File, pkg string) (labels []label.L
 			continue
 		}
 		isSet = true
-		for _, text := range strings.Fields(strings.ReplaceAll(line.Value, ",", " ")) {
+		for text := range strings.FieldsSeq(strings.ReplaceAll(line.Value, ",", " ")) {
 			l, err := label.Parse(text)
 			if err != nil || l.Relative && !strings.HasPrefix(text, ":") {
 				return nil, true, fmt.Errorf("invalid label %q. Expected labels of tf_check targets, such as //checks:trivy", text)

@@ -157,15 +157,15 @@ func (w *workspace) try(changes ...option) (*locktarget.LockReport, error) {
 	w.must(err)
 	request := w.manifest
 	request.Providers = slices.Clone(request.Providers)
-	o := options{Options: verifier.Options{
+	o := options{
 		Request: &request, Lockfile: w.lockfile(), Extension: id,
 		Waiting: func(string) {}, Progress: func(string, int64, int64) {},
-	}}
+	}
 	for _, change := range changes {
 		change(&o)
 	}
 	o.Source = w.source(&request)
-	target := locktarget.LockOptions{Options: locktarget.Options{Lock: o.Options}}
+	target := locktarget.LockOptions{Lock: o.Options}
 	w.must(target.ParseUpgrades(o.upgrades, nil, nil))
 	return locktarget.Lock(w.t.Context(), targets.Seam{}, target)
 }

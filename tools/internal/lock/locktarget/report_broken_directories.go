@@ -122,7 +122,7 @@ func failedEntries(g gathered, cmd command, rows []verifier.Row) (entries []pin.
 		if row.Error == nil || !cmd.mayExclude(row.Error) {
 			continue
 		}
-		e := pin.Entry{Requirement: pin.Requirement{Kind: pin.Provider, Source: row.Source, Constraint: row.Constraint}, Version: row.Version}
+		e := pin.Entry{Kind: pin.Provider, Source: row.Source, Constraint: row.Constraint, Version: row.Version}
 		if g.facts[fact.VerifiedKeyOf(e.Source, e.Selected(g.facts))] == nil {
 			entries = append(entries, e)
 		}

@@ -126,7 +126,7 @@ func withFailedQueries(rows []verifier.Row, catalog *pin.Catalog, plan *pin.Plan
 	for _, f := range catalog.FailedQueries {
 		row := verifier.FailedRow(module.Shown(f.Source), f.Err)
 		if f.Kind == pin.Provider {
-			e := resolve.Entry{Entry: fact.Entry{Source: f.Source, WantedBy: plan.WantedBy(f.Requirement)}, Err: f.Err}
+			e := resolve.Entry{Source: f.Source, WantedBy: plan.WantedBy(f.Requirement), Err: f.Err}
 			e.Constraint, _ = provider.ParseOptionalConstraint(f.Constraint) // an invalid one has its error
 			row.Error = fact.Report(e.Describe())
 			row.WantedBy = e.WantedBy

@@ -41,8 +41,8 @@ func (c *Conversion) RecordFor(dir string, call config.RemoteCall) *tfversions.R
 func (c *Conversion) needOf(call config.RemoteCall) Need {
 	source, _ := module.ParseSource(call.Source, c.Tool) // locking reports an invalid one
 	n := Need{
-		Requirement: pin.Requirement{Kind: pin.Module, Source: source.Package, Constraint: strings.TrimSpace(call.Version)},
-		Site:        call.Site, Address: call.Address, Homes: []string{call.Caller.Directory(c.Dir)},
+		Kind: pin.Module, Source: source.Package, Constraint: strings.TrimSpace(call.Version),
+		Site: call.Site, Address: call.Address, Homes: []string{call.Caller.Directory(c.Dir)},
 		WithUnit: filekind.IsUnitFile(call.Caller.Place),
 	}
 	if call.HasUnknownVersion {

@@ -29,7 +29,7 @@ func (f *fetcher) fromArchive(ctx context.Context, at location) (*fetched, error
 	if err := checkChecksum(file.Path, a.checksum); err != nil {
 		return nil, err
 	}
-	p := &fetched{archive: file, ModulePackage: fact.ModulePackage{DownloadURL: a.url.String(), Type: a.kind, SHA256: file.SHA256}}
+	p := &fetched{archive: file, DownloadURL: a.url.String(), Type: a.kind, SHA256: file.SHA256}
 	if at.called.isIndirect() {
 		p.DownloadURL, p.Ephemeral = printable.URL(a.url)
 	}

@@ -26,7 +26,7 @@ func (f *fetcher) fromGetter(ctx context.Context, g *getterSource) (*fetched, er
 	if err != nil {
 		return nil, err
 	}
-	p := &fetched{dir: dir, ModulePackage: fact.ModulePackage{Getter: g.name}}
+	p := &fetched{dir: dir, Getter: g.name}
 	if g.name == "hg" {
 		if p.Commit, err = f.takeChangeset(ctx, dir); err != nil {
 			return nil, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -101,9 +102,9 @@ func (r attributeRules) of(name string) map[string]string {
 	for dir := name; dir != "."; {
 		dir = path.Dir(dir)
 		lines := r.byDir[dir]
-		for i := len(lines) - 1; i >= 0; i-- {
-			if doublestar.MatchUnvalidated(lines[i].pattern, strings.TrimPrefix(name, dir+"/")) {
-				r.add(attributes, lines[i].words)
+		for _, line := range slices.Backward(lines) {
+			if doublestar.MatchUnvalidated(line.pattern, strings.TrimPrefix(name, dir+"/")) {
+				r.add(attributes, line.words)
 			}
 		}
 	}
@@ -112,8 +113,8 @@ func (r attributeRules) of(name string) map[string]string {
 
 // add sets those attributes that are not decided yet.
 func (r attributeRules) add(attributes map[string]string, words []string) {
-	for i := len(words) - 1; i >= 0; i-- {
-		name, value, hasValue := strings.Cut(words[i], "=")
+	for _, word := range slices.Backward(words) {
+		name, value, hasValue := strings.Cut(word, "=")
 		isSet := !hasValue
 		if strings.HasPrefix(name, unset) || strings.HasPrefix(name, "!") {
 			name, value, isSet = name[1:], name[:1], false

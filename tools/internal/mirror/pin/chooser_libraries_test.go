@@ -40,7 +40,7 @@ func (c collection) input(t *testing.T) Input {
 			t.Fatal(err)
 		}
 		read := &config.Directory{Constraints: map[provider.Address]provider.Constraint{address: constraint}}
-		for _, called := range strings.Fields(m.calls) {
+		for called := range strings.FieldsSeq(m.calls) {
 			read.Local = append(read.Local, config.Call{Address: called, Dir: strings.TrimPrefix(called, "test.")})
 		}
 		dir := NewDirectory(m.dir, read, Rule{Label: "//" + m.dir + ":module", Listed: true}, Scope{Gathered: !m.isCovered}, Lock{})

@@ -30,7 +30,7 @@ type app struct {
 }
 
 func minorVersions(text string) (versions []string) {
-	for _, minor := range strings.Fields(text) {
+	for minor := range strings.FieldsSeq(text) {
 		versions = append(versions, "1."+minor+".0")
 	}
 	return versions
@@ -146,7 +146,7 @@ func TestChooseAll(t *testing.T) {
 
 func TestEachCallHasItsBlock(t *testing.T) {
 	t.Parallel()
-	root := &Consumer{Rule: Rule{Label: "//app:prod", Listed: true}, Dir: "app", IsRoot: true, Config: &config.Directory{}}
+	root := &Consumer{Label: "//app:prod", Listed: true, Dir: "app", IsRoot: true, Config: &config.Directory{}}
 	f := Files{Tool: provider.Terraform, Lists: map[string]Lists{
 		root.Label: {IsRoot: true, Present: true, Modules: []string{"acme/net/aws/1.1.0", "acme/net/aws/1.2.0"}},
 	}}
@@ -168,7 +168,7 @@ func TestLaterFailureChangesOnlyTheNextPlan(t *testing.T) {
 	a := app{pins: "2 1", upgrade: Upgrade{All: true}}
 	in := a.input(t)
 	catalog := a.catalog(in)
-	failures := []Failure{{Requirement: Requirement{Kind: Provider, Source: widget}, Version: "1.9.0", Err: errors.New("refused")}}
+	failures := []Failure{{Kind: Provider, Source: widget, Version: "1.9.0", Err: errors.New("refused")}}
 	for round, want := range []string{"1.9.0", "1.1.0"} {
 		plan, err := NewPlan(t.Context(), in, catalog)
 		if err != nil {

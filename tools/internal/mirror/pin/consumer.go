@@ -78,14 +78,14 @@ func NewRoot(dir *Consumer, rule Rule) *Consumer {
 	if dir == nil {
 		return &Consumer{IsRoot: true, Rule: rule}
 	}
-	root := &Consumer{IsRoot: true, Rule: rule, Module: dir, Dir: dir.Dir, Config: dir.Config, Scope: Scope{CopiesFrom: dir.CopiesFrom}}
+	root := &Consumer{IsRoot: true, Rule: rule, Module: dir, Dir: dir.Dir, Config: dir.Config, CopiesFrom: dir.CopiesFrom}
 	dir.Roots = append(dir.Roots, root)
 	return root
 }
 
 // NewUnit returns the consumer for the source of the Terragrunt unit that a file configures.
 func NewUnit(file string, read *config.Directory, unit Unit, scope Scope, lock Lock) *Consumer {
-	return &Consumer{Dir: file, Config: read, Unit: &unit, Rule: Rule{IsGenerated: true}, Scope: scope, Lock: lock}
+	return &Consumer{Dir: file, Config: read, Unit: &unit, IsGenerated: true, Scope: scope, Lock: lock}
 }
 
 // WithLocks returns copies of consumers, each with its complete Lock. A constructor gets only what the directory itself tells: whether a

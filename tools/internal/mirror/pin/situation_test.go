@@ -5,7 +5,7 @@ import (
 )
 
 func entry(constraint, version string) Entry {
-	return Entry{Requirement: Requirement{Kind: Provider, Constraint: constraint}, Version: version}
+	return Entry{Kind: Provider, Constraint: constraint, Version: version}
 }
 
 var anyOne = Requirement{Kind: Provider, Constraint: "~> 1.0"}

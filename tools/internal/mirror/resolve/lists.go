@@ -97,7 +97,7 @@ func (r *run) remainingResponses(ctx context.Context, release *Release) ([]respo
 	var queries []*query
 	for _, platform := range slices.Compact(platforms) {
 		if release.Answers[platform] == nil {
-			queries = append(queries, &query{response: response{platform: platform}})
+			queries = append(queries, &query{platform: platform})
 		}
 	}
 	parallel(queries, func(q *query) {

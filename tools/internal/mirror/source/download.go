@@ -97,8 +97,7 @@ func (p *Package) IsMissing(ctx context.Context) bool {
 
 // isDead reports whether a new address may help.
 func isDead(err error) bool {
-	var refused *client.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*client.Error](err); ok {
 		switch refused.Status {
 		case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusGone:
 			return true
@@ -110,8 +109,7 @@ func isDead(err error) bool {
 // packageError names the package in the error of a fetcher.
 func packageError(ctx context.Context, q question, err error) error {
 	var known *fact.Error
-	var mismatch *client.HashError
-	if errors.As(err, &mismatch) {
+	if _, ok := errors.AsType[*client.HashError](err); ok {
 		return fact.Errorf(fact.WrongChecksum, "%s: %w\n"+
 			"The download was discarded. If this persists, report the mismatch to the publisher", q, err)
 	}

@@ -80,7 +80,7 @@ func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64
 		return nil, nil, err
 	}
 	s := &server{
-		session: m.session, service: service{base: m.base, block: m.block}, name: m.name, host: m.host, token: token, redirects: 5,
+		session: m.session, base: m.base, block: m.block, name: m.name, host: m.host, token: token, redirects: 5,
 	}
 	answer, err := s.getParsed(ctx, limit, parse, a.Host, a.Namespace, a.Type, name)
 	return s, answer, err

@@ -186,10 +186,9 @@ func readManifest(body io.ReadCloser, d ocispec.Descriptor) ([]byte, error) {
 
 // failure gives an error of the client its kind. missing is for what the registry does not have.
 func (m *ociMirror) failure(ctx context.Context, err error, missing *fact.Error) error {
-	var response *errcode.ErrorResponse
 	var request *client.Error
 	status := 0
-	if errors.As(err, &response) {
+	if response, ok := errors.AsType[*errcode.ErrorResponse](err); ok {
 		status = response.StatusCode
 	}
 	switch {

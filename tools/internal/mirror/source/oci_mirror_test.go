@@ -96,10 +96,11 @@ const repository = "tf/registry.acme.dev/acme/widget"
 // image stores the package of a platform. change may spoil its manifest.
 func (s *store) image(p provider.Platform, content string, change func(*ocispec.Manifest)) ocispec.Descriptor {
 	s.t.Helper()
-	manifest := ocispec.Manifest{MediaType: ocispec.MediaTypeImageManifest, ArtifactType: packageArtifact}
-	manifest.SchemaVersion = 2
-	manifest.Config = s.put("/v2/"+repository+"/blobs/uploads/", ocispec.MediaTypeEmptyJSON, []byte("{}"))
-	manifest.Layers = []ocispec.Descriptor{s.put("/v2/"+repository+"/blobs/uploads/", zipLayer, []byte(content))}
+	manifest := ocispec.Manifest{
+		MediaType: ocispec.MediaTypeImageManifest, ArtifactType: packageArtifact, SchemaVersion: 2,
+		Config: s.put("/v2/"+repository+"/blobs/uploads/", ocispec.MediaTypeEmptyJSON, []byte("{}")),
+		Layers: []ocispec.Descriptor{s.put("/v2/"+repository+"/blobs/uploads/", zipLayer, []byte(content))},
+	}
 	if change != nil {
 		change(&manifest)
 	}
@@ -111,8 +112,7 @@ func (s *store) image(p provider.Platform, content string, change func(*ocispec.
 // tag stores the index of a version. change may spoil it.
 func (s *store) tag(tag string, change func(*ocispec.Index), images ...ocispec.Descriptor) {
 	s.t.Helper()
-	index := ocispec.Index{MediaType: ocispec.MediaTypeImageIndex, ArtifactType: providerArtifact, Manifests: images}
-	index.SchemaVersion = 2
+	index := ocispec.Index{MediaType: ocispec.MediaTypeImageIndex, ArtifactType: providerArtifact, Manifests: images, SchemaVersion: 2}
 	if change != nil {
 		change(&index)
 	}
@@ -336,7 +336,7 @@ func TestTemplate(t *testing.T) {
 		t.Run(fmt.Sprintf("%.60s", test.text), func(t *testing.T) {
 			t.Parallel()
 			var include []cliconfig.Pattern
-			for _, text := range strings.Fields(test.include) {
+			for text := range strings.FieldsSeq(test.include) {
 				pattern, err := cliconfig.ParsePattern(text, provider.OpenTofu)
 				if err != nil {
 					t.Fatal(err)

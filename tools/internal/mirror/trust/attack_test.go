@@ -159,7 +159,7 @@ func costlyDSA() testkeys.Key {
 	// g is root modulo small and 1 modulo rest.
 	g := new(big.Int).Mul(new(big.Int).Sub(root, one), new(big.Int).ModInverse(rest, small))
 	g.Mod(g.Add(g.Mul(g, rest), one), p)
-	private := &dsa.PrivateKey{PublicKey: dsa.PublicKey{Parameters: dsa.Parameters{P: p, Q: q, G: g}, Y: g}, X: one}
+	private := &dsa.PrivateKey{P: p, Q: q, G: g, Y: g, X: one}
 	return certified(packet.NewDSAPrivateKey(made, private))
 }
 

@@ -101,7 +101,7 @@ func TestSumsAgreeWithTools(t *testing.T) {
 
 // lookUp is what terraform does: the first line whose second field is the name.
 func lookUp(document []byte, name string) string {
-	for _, line := range bytes.Split(document, []byte("\n")) {
+	for line := range bytes.SplitSeq(document, []byte("\n")) {
 		if fields := bytes.Fields(line); len(fields) > 1 && string(fields[1]) == name {
 			decoded, err := hex.DecodeString(string(fields[0]))
 			if err != nil {

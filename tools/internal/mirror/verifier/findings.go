@@ -83,7 +83,7 @@ func (found findings) isInDoubt(key string) bool {
 // failures returns the failures of the providers, tools and module calls.
 func (found findings) failures() (failures []pin.Failure) {
 	for _, e := range found.Entries {
-		f := pin.Failure{Requirement: pin.Requirement{Kind: pin.Provider, Source: e.Address.String(), Constraint: e.Constraint.String()}}
+		f := pin.Failure{Kind: pin.Provider, Source: e.Address.String(), Constraint: e.Constraint.String()}
 		if e.Release != nil {
 			f.Version = e.Release.Version.String()
 		}

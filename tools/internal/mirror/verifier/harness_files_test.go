@@ -78,7 +78,7 @@ func (w *workspace) parseEntries(texts []string) (entries []lockfile.Locked) {
 		version, err := provider.ParseVersion(parts[2])
 		w.must(err)
 		entry := lockfile.Locked{Provider: w.address(parts[1]), Version: version, Constraints: parts[3]}
-		for _, group := range strings.Fields(strings.ReplaceAll(parts[4], "all", "mac,linux,arm,windows")) {
+		for group := range strings.FieldsSeq(strings.ReplaceAll(parts[4], "all", "mac,linux,arm,windows")) {
 			scheme, names, _ := strings.Cut(group, ":")
 			for name := range strings.SplitSeq(names, ",") {
 				hash, err := provider.ParseHash(w.hashOf(parts[1], parts[2], scheme+":"+name))

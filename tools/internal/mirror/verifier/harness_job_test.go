@@ -23,10 +23,8 @@ func (w *workspace) verify(v *verifier.Verifier, options ...option) (*verifier.R
 	request := w.manifest
 	request.Providers = slices.Clone(request.Providers)
 	job := verifier.Job{
-		Options: verifier.Options{
-			Request: &request, Lockfile: w.lockfile(), Extension: w.extensionID(),
-			Waiting: func(path string) { w.t.Fatalf("the run waits for %s", path) }, Progress: func(string, int64, int64) {},
-		},
+		Request: &request, Lockfile: w.lockfile(), Extension: w.extensionID(),
+		Waiting: func(path string) { w.t.Fatalf("the run waits for %s", path) }, Progress: func(string, int64, int64) {},
 		LockVersions: map[string]map[string]string{}, TrackedLocks: map[string]map[string]string{},
 		StateEntries: map[string]map[string]string{}, Units: map[string]pin.UnitLock{},
 	}
@@ -217,7 +215,7 @@ func (w *workspace) afterFailureOf(kind pin.Kind, source string) option {
 	}
 	plan, err := pin.NewPlan(w.ctx, input, catalog)
 	w.must(err)
-	catalog.HoldBack(plan, nil, []pin.Failure{{Requirement: pin.Requirement{Kind: kind, Source: source}, Err: errors.New("failed")}})
+	catalog.HoldBack(plan, nil, []pin.Failure{{Kind: kind, Source: source, Err: errors.New("failed")}})
 	plan, err = pin.NewPlan(w.ctx, input, catalog)
 	w.must(err)
 	return func(j *verifier.Job) { j.Decisions = plan.Verifying }

@@ -17,7 +17,7 @@ import (
 // TestInternalAddresses: which hosts are internal without asking anybody.
 func TestInternalAddresses(t *testing.T) {
 	t.Parallel()
-	for _, host := range strings.Fields(`127.0.0.1 127.9.9.9 127.1 2130706433 0x7f000001 0177.0.0.1 127.0.0.1. 0.0.0.0
+	for host := range strings.FieldsSeq(`127.0.0.1 127.9.9.9 127.1 2130706433 0x7f000001 0177.0.0.1 127.0.0.1. 0.0.0.0
 		0.1.2.3 10.0.0.1 172.16.0.1 172.31.255.255 192.168.1.1 169.254.169.254 100.100.100.200 192.0.0.192 168.63.129.16
 		198.18.0.1 240.0.0.1 fec0::1 64:ff9b:1::a00:1 2002:7f00:1::1
 		224.0.0.1 ::1 :: fe80::1 fe80::1%eth0 fd00:ec2::254 fc00::1 ff02::1 ::ffff:127.0.0.1 ::ffff:10.0.0.1
@@ -26,7 +26,7 @@ func TestInternalAddresses(t *testing.T) {
 			t.Errorf("%s is not internal", host)
 		}
 	}
-	for _, host := range strings.Fields(`1.1.1.1 172.32.0.1 192.169.0.1 2606:4700::1111 ::ffff:1.1.1.1 64:ff9b::101:101
+	for host := range strings.FieldsSeq(`1.1.1.1 172.32.0.1 192.169.0.1 2606:4700::1111 ::ffff:1.1.1.1 64:ff9b::101:101
 		h.example localhost.example 10.example`) {
 		if isInternal(literalAddress(host)) {
 			t.Errorf("%s is internal", host)
@@ -133,7 +133,7 @@ block blocked.example`))
 		c := New(Options{Getenv: environ("HTTPS_PROXY", test.proxy), Rewrites: rewrites})
 		c.lookup = func(_ context.Context, _, host string) ([]netip.Addr, error) {
 			var addresses []netip.Addr
-			for _, text := range strings.Fields(map[string]string{
+			for text := range strings.FieldsSeq(map[string]string{
 				"inside.example": "10.0.0.1", "both.example": "1.1.1.1 10.0.0.1", "h.example": "1.1.1.1",
 			}[host]) {
 				addresses = append(addresses, netip.MustParseAddr(text))

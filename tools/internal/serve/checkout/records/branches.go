@@ -35,8 +35,8 @@ type Call struct {
 // Need returns what a former providers.json is asked about the call.
 func (c Call) Need() former.Need {
 	return former.Need{
-		Requirement: pin.Requirement{Kind: pin.Module, Source: c.Source.Package},
-		Site:        c.Site, Homes: []string{cmp.Or(c.Home, c.Dir)}, WithUnit: c.IsInUnit,
+		Kind: pin.Module, Source: c.Source.Package,
+		Site: c.Site, Homes: []string{cmp.Or(c.Home, c.Dir)}, WithUnit: c.IsInUnit,
 	}
 }
 

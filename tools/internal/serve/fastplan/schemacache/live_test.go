@@ -32,8 +32,8 @@ func liveOptions(t *testing.T, source string) liveSetup {
 	testtools.WriteScript(t, script, "#!/bin/sh\necho start >>starts\nexec ./binary\n")
 	must(t, os.Truncate(script, MinBinarySize))
 	return liveSetup{
-		LiveOptions: LiveOptions{Scratch: scratch, Shared: t.TempDir(), Log: t.Output()},
-		packages:    map[string]string{source: filepath.Dir(script)},
+		Scratch: scratch, Shared: t.TempDir(), Log: t.Output(),
+		packages: map[string]string{source: filepath.Dir(script)},
 	}
 }
 

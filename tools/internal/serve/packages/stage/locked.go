@@ -37,7 +37,7 @@ func (m Mirror) IsOnlyGathered(source, constraint string) (isGathered bool) {
 
 // Entry returns the selection as package pin takes it.
 func (s Selection) Entry() pin.Entry {
-	return pin.Entry{Requirement: pin.Requirement{Kind: pin.Provider, Source: s.Source, Constraint: s.Constraint}, Version: s.Version}
+	return pin.Entry{Kind: pin.Provider, Source: s.Source, Constraint: s.Constraint, Version: s.Version}
 }
 
 func moduleRequirement(source, constraint string) pin.Requirement {

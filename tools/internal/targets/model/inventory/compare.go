@@ -91,7 +91,7 @@ func (r *formerEntry) isReturnOf(root Root) bool {
 func Compare(old Inventory, roots []Root, moves []moved.Move) (*Comparison, error) {
 	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*formerEntry{}}
 	for _, e := range old.Roots {
-		c.own[e.Label] = &formerEntry{Left: Left{Entry: e}}
+		c.own[e.Label] = &formerEntry{Entry: e}
 		c.entries = append(c.entries, c.own[e.Label])
 	}
 	for _, left := range old.Left {

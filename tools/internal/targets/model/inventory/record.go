@@ -71,7 +71,7 @@ func fateOf(r *formerEntry, settled map[string]Entry) fate {
 // Record returns the new inventory.
 func (c *Comparison) Record(o Outcome) Result {
 	settled := c.settled(o)
-	result := Result{Inventory: Inventory{Roots: slices.Collect(maps.Values(settled))}}
+	result := Result{Roots: slices.Collect(maps.Values(settled))}
 	k := newKeeper(c, settled, o.Abandoned)
 	var fresh []Left
 	for _, r := range slices.Concat(c.entries, c.left) {

@@ -20,8 +20,8 @@ func TestCloudRole(t *testing.T) {
 	}
 	declared := map[string]string{"AWS_EC2_METADATA_DISABLED": "false", "IDENTITY_ENDPOINT": "/identity"}
 	plain := process.Env((&session{}).environment())
-	tagged := process.Env((&session{Job: Job{RequiresNetwork: true}}).environment())
-	own := process.Env((&session{Job: Job{Env: []string{"AWS_EC2_METADATA_DISABLED", "IDENTITY_ENDPOINT"}}}).environment())
+	tagged := process.Env((&session{RequiresNetwork: true}).environment())
+	own := process.Env((&session{Env: []string{"AWS_EC2_METADATA_DISABLED", "IDENTITY_ENDPOINT"}}).environment())
 	for name, value := range machine {
 		if got := plain.Get(name); got != isolated[name] {
 			t.Errorf("a test has %s=%s", name, got)

@@ -93,7 +93,7 @@ func exchanged(before, now deployment.Snapshot) map[string]deployment.Relocation
 	}
 	relocations := map[string]deployment.Relocation{}
 	for _, label := range changed {
-		r := deployment.Relocation{Former: deployment.Former{Label: label, State: before.Addresses[label]}}
+		r := deployment.Relocation{Label: label, State: before.Addresses[label]}
 		for _, other := range changed {
 			if other != label && now.Addresses[other].Same(r.State) {
 				r.Holder = other

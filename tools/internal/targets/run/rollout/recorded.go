@@ -48,7 +48,7 @@ func (r *Recorded) stillLocated(now deployment.Snapshot) map[string]stateaddr.Ad
 func (s codeStates) markRelocated(roots []*schedule.Root) {
 	for _, root := range roots {
 		if former := s.located[root.Label]; root.Former == nil && former.Differs(root.State) {
-			root.Former = &deployment.Relocation{Former: deployment.Former{Label: root.Label, State: former}}
+			root.Former = &deployment.Relocation{Label: root.Label, State: former}
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 
 func TestCountEncrypted(t *testing.T) {
 	all := []*deployment.Evaluated{
-		{Deployment: deployment.Deployment{Label: "//selected:tf"}, EncryptsState: true},
-		{Deployment: deployment.Deployment{Label: "//block:tf"}, EncryptsState: true},
-		{Deployment: deployment.Deployment{Label: "//attribute:tf", Env: map[string]string{"TF_ENCRYPTION": "state {}"}}},
-		{Deployment: deployment.Deployment{Label: "//plain:tf"}},
+		{Label: "//selected:tf", EncryptsState: true},
+		{Label: "//block:tf", EncryptsState: true},
+		{Label: "//attribute:tf", Env: map[string]string{"TF_ENCRYPTION": "state {}"}},
+		{Label: "//plain:tf"},
 	}
 	for variable, want := range map[string]int{"": 2, "state {}": 3} {
 		t.Setenv("TF_ENCRYPTION", variable)

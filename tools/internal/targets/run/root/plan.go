@@ -25,7 +25,7 @@ func observe(s *session.Session) savedplan.Description {
 	t := s.Target
 	return savedplan.Description{
 		State: s.Backend.Address(), Env: digest.Of(t.Env), Built: t.BuiltIdentity(), Accounts: savedplan.AccountsOf(t.Environ),
-		Artifacts: s.Artifacts, Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest}, Ephemeral: t.Ephemeral,
+		Artifacts: s.Artifacts, Outputs: s.UpstreamDigest, Ephemeral: t.Ephemeral,
 	}
 }
 

@@ -63,10 +63,11 @@ func newProject(t *testing.T, tool provider.Tool, program string) *project {
 	}
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	// So deep that state which escapes the checkout stays in the test's directory.
-	p := &project{T: t, top: top, checkout: top + "/1/2/3/4/5/ws", tool: tool, program: program, Params: target.Params{
+	p := &project{
+		T: t, top: top, checkout: top + "/1/2/3/4/5/ws", tool: tool, program: program,
 		Label: "//live:prod", ModuleLabel: "//live:live", Module: "_main/live", Directories: []string{"_main/live"},
 		Mirror: "mirror.json", MirrorFiles: map[string]string{}, FastPlans: true,
-	}}
+	}
 	p.must(err, os.Mkdir(top+"/plugins", 0o755), fsutil.Save(top+"/prod.params.json", "{}"),
 		fsutil.Save(top+"/cli.tfrc", `provider_installation { filesystem_mirror { path = "`+top+`/plugins" } }`))
 	p.write("live/main.tf", counter)
@@ -159,7 +160,7 @@ func (p *project) run(args ...string) (code int, out string, err error) {
 	defer stdout.Close()
 	code, err = Run(p.Context(), target.Invocation{
 		Params: attributes, Launcher: launcher, Tool: p.tool, Program: p.program, Shell: os.Environ(), Scratch: scratch,
-		Terminal: process.Terminal{Stdin: cmp.Or(p.terminal, stdin), Stdout: stdout, Stderr: stdout, Foreground: func(bool) {}},
+		Stdin: cmp.Or(p.terminal, stdin), Stdout: stdout, Stderr: stdout, Foreground: func(bool) {},
 	}, args)
 	out = fsutil.Load(stdout.Name())
 	if *forceFastPlans && !p.mayFallBack && strings.Contains(out, "Fast plans are not used") {

@@ -239,7 +239,7 @@ func (w *stateTwins) enter(dir string, c stateCommand) (args []string, restore f
 	}
 	const builtIn, absent = "terraform.io/builtin/terraform", "registry.test/acme/absent"
 	replace(builtIn, absent)
-	for _, arg := range strings.Fields(c.args) {
+	for arg := range strings.FieldsSeq(c.args) {
 		args = append(args, strings.ReplaceAll(arg, "DIR", dir))
 	}
 	return args, func() { replace(absent, builtIn) }

@@ -24,8 +24,8 @@ func TestCheck(t *testing.T) {
 		return Description{
 			Outcome: Changes, State: stateaddr.Address{Backend: "s3", Location: "b/dev"}, StateVersion: "l/1", Env: "1",
 			Accounts: Accounts{"AWS_PROFILE": "1"},
-			Local:    Local{Plan: "1", Configuration: "1", Environment: "1", Tool: "1", Files: "1"},
-			Upstream: Upstream{Outputs: "1", Earlier: map[string]string{"net": "1"}, Kept: map[string]string{"file": "1"}},
+			Plan:     "1", Configuration: "1", Environment: "1", Tool: "1", Files: "1",
+			Outputs: "1", Earlier: map[string]string{"net": "1"}, Kept: map[string]string{"file": "1"},
 		}
 	}
 	for name, c := range map[string]struct {
@@ -193,7 +193,7 @@ func TestPlanSavedDuringApply(t *testing.T) {
 	slot := NewSlot(dir, "default")
 	save := func(text string) {
 		file := filepath.Join(dir, "new")
-		saved := Saved{Description: Description{Outcome: Changes, Env: text}, File: file}
+		saved := Saved{Outcome: Changes, Env: text, File: file}
 		if err := errors.Join(fsutil.Save(file, text), slot.Save(saved)); err != nil {
 			t.Fatal(err)
 		}

@@ -105,7 +105,7 @@ func (s Slot) Begin(flags Flags, variables ...string) error {
 	if len(flags)+len(variables) == 0 {
 		return s.Clear()
 	}
-	return s.Save(Saved{Description: Description{Outcome: Failed, Flags: flags, Variables: variables}})
+	return s.Save(Saved{Outcome: Failed, Flags: flags, Variables: variables})
 }
 
 // Save replaces the slot's content. It copies the plan's File. If another run saves at the same time, the record may be

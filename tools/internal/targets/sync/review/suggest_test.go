@@ -53,7 +53,7 @@ func TestSuggestions(t *testing.T) {
 
 func TestOneNoteForAllModules(t *testing.T) {
 	c := NewCheckout(t, Files{"spaces/main.tf": StateAt("spaces") + ReadsWorkspace, "values/prod.tfvars": ""})
-	for _, name := range strings.Fields("a b c d e f g h") {
+	for name := range strings.FieldsSeq("a b c d e f g h") {
 		c.Write(Files{name + "/main.tf": Partial, name + "/" + name + "-dev.tfvars": ""})
 	}
 	c.Mentions(c.Sync(), "a/a-dev.tfvars", "6 more", "a, b, c and 5 more", "spaces", "!h/h-dev.tfvars")

@@ -61,7 +61,7 @@ func (s *Set) matchRoots() error {
 func (e Evaluator) asFound(r *Root) inventory.Root {
 	if r.isUnread(e.tree) {
 		values := inventory.EntryOf(e.Evaluate(r)).Values
-		return inventory.Root{Entry: inventory.Entry{Label: r.Label(), Values: values}, HasRule: r.Rule != nil, IsUnread: true}
+		return inventory.Root{Label: r.Label(), Values: values, HasRule: r.Rule != nil, IsUnread: true}
 	}
 	if r.Rule == nil {
 		return inventory.Root{Entry: inventory.EntryOf(e.Evaluate(r))}
@@ -105,7 +105,7 @@ func (s *Set) unreadRoots(old inventory.Inventory) (roots []inventory.Root, err 
 			return nil, err
 		}
 		if pkg := bazellabel.Package(e.Label); isHidden(pkg) || mayDeclare(s.tree, pkg, bazellabel.Name(e.Label)) {
-			roots = append(roots, inventory.Root{Entry: inventory.Entry{Label: e.Label}, IsUnread: true})
+			roots = append(roots, inventory.Root{Label: e.Label, IsUnread: true})
 		}
 	}
 	return roots, nil

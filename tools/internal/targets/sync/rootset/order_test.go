@@ -122,7 +122,7 @@ func TestUnconfirmedEntryGivesWay(t *testing.T) {
 
 func TestExternalStates(t *testing.T) {
 	c := NewCheckout(t, Files{"BUILD.bazel": Inferring, "net/main.tf": StateAt("net"), "zoo/main.tf": StateAt("zoo") + Reads("a", `"nett"`)})
-	for _, name := range strings.Fields("a b c d e f g h") {
+	for name := range strings.FieldsSeq("a b c d e f g h") {
 		c.Write(Files{name + "/main.tf": StateAt(name) + Reads("a", `"far/away"`) + Reads("b", `"net"`)})
 	}
 	c.Mentions(c.Sync(), "b/far/away/default.tfstate", "b/nett/default.tfstate", "//zoo:tf", "!//h:tf")

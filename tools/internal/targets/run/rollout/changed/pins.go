@@ -114,7 +114,7 @@ func (c *Change) comparePins(ctx context.Context) {
 	for _, file := range bazelrc.Files(c.workspace) {
 		files = append(files, filepath.ToSlash(file))
 	}
-	for _, name := range strings.Fields(".bazelversion .bazelignore REPO.bazel WORKSPACE WORKSPACE.bazel WORKSPACE.bzlmod") {
+	for name := range strings.FieldsSeq(".bazelversion .bazelignore REPO.bazel WORKSPACE WORKSPACE.bazel WORKSPACE.bzlmod") {
 		files = append(files, c.path(name))
 	}
 	c.pins.all = cmp.Or(c.pins.all, c.describe(c.within(append(files, c.pins.named...)...)), c.describe(c.changeAround()))

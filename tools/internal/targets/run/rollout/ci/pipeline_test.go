@@ -23,7 +23,6 @@ import (
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -126,7 +125,7 @@ func (p *pipeline) tryPlan(j Job, s Selection) (result planned, err error) {
 		var results []summary.Result
 		for _, label := range slices.Sorted(maps.Keys(p.states)) {
 			now.Addresses[label] = address(p.states[label])
-			results = append(results, summary.Result{Node: graph.Node{Label: label}, Status: summary.Planned, State: now.Addresses[label]})
+			results = append(results, summary.Result{Label: label, Status: summary.Planned, State: now.Addresses[label]})
 			results[len(results)-1].Partial = label == p.partial
 			if label == p.waiting {
 				results[len(results)-1].Status = summary.Waiting

@@ -47,7 +47,7 @@ func readDescription(description, status string) (*Invocation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &Invocation{Configuration: Configuration{Settings: map[string]string{}}}
+	i := &Invocation{Settings: map[string]string{}}
 	if err := json.Unmarshal(text, i); err != nil {
 		return nil, fmt.Errorf("invalid %s: %w", description, err)
 	}

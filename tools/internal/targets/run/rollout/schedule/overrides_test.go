@@ -30,7 +30,7 @@ func TestOverrideScope(t *testing.T) {
 }
 
 func TestUnusedOverrides(t *testing.T) {
-	root := &Root{Result: summary.Result{Checks: usercheck.Results{{Name: "policy", Status: usercheck.Failed}}}}
+	root := &Root{Checks: usercheck.Results{{Name: "policy", Status: usercheck.Failed}}}
 	root.Label = "//a:tf"
 	r := &Rollout{Roots: []*Root{root}, Overrides: []string{"policy", "polcy", "//a:tf=policy", "//b:tf=policy"}}
 	if got := r.UnusedOverrides(); !slices.Equal(got, []string{"polcy", "//b:tf=policy"}) {
@@ -39,8 +39,8 @@ func TestUnusedOverrides(t *testing.T) {
 }
 
 func TestBlockedDestroyStartsNoRoot(t *testing.T) {
-	app := &Root{Result: summary.Result{Status: summary.Planned}}
-	database := &Root{Result: summary.Result{Status: summary.Failed, Checks: usercheck.Results{{Name: "policy", Status: usercheck.Failed}}}}
+	app := &Root{Status: summary.Planned}
+	database := &Root{Status: summary.Failed, Checks: usercheck.Results{{Name: "policy", Status: usercheck.Failed}}}
 	r := &Rollout{Roots: []*Root{app, database}, Destroys: true, Jobs: 1, Quiet: true, Log: terminal.New(t.Output())}
 	if err := r.Apply(t.Context(), Approval{Unreviewed: true}); err == nil || app.approved {
 		t.Errorf("got %v, approved: %t", err, app.approved)

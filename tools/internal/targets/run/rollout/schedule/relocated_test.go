@@ -91,8 +91,8 @@ func TestRefusalIsSaved(t *testing.T) {
 		t.Error("the result is not marked")
 	}
 	old := stateaddr.Address{Backend: "s3", Location: "b/old"}
-	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: old}, Holder: "//other:tf"}
-	root.Left = []inventory.Left{{Entry: inventory.Entry{Label: "//old:tf", State: old}}}
+	root.Former = &deployment.Relocation{Label: "//old:tf", State: old, Holder: "//other:tf"}
+	root.Left = []inventory.Left{{Label: "//old:tf", State: old}}
 	r.checkRelocation(root)
 	dir := t.TempDir()
 	must(t, r.Save(dir))

@@ -17,7 +17,7 @@ func TestRemindersRepeatTheFirstErrorsThatRemain(t *testing.T) {
 	r := &Rollout{Log: terminal.New(io.Discard)}
 	for i := range 8 {
 		log := "start\n" + strings.Repeat("refreshing\n", reminderLines) + fmt.Sprintf("error-%d", i)
-		r.Roots = append(r.Roots, &Root{Result: summary.Result{Status: summary.Failed}, reminder: endOf(log)})
+		r.Roots = append(r.Roots, &Root{Status: summary.Failed, reminder: endOf(log)})
 	}
 	r.Roots[1].Status = summary.Applied // planned again after its upstream root
 	got := regexp.MustCompile(`start|error-\d`).FindAllString(r.Reminders(), -1)

@@ -26,7 +26,7 @@ func must(t *testing.T, errs ...error) {
 }
 
 func planned(t *testing.T, plan step.Response) *Rollout {
-	root := &Root{Result: summary.Result{Node: graph.Node{Label: "//live:tf"}}, plan: plan}
+	root := &Root{Label: "//live:tf", plan: plan}
 	r := &Rollout{Roots: []*Root{root}, Jobs: 1, Log: terminal.New(io.Discard)}
 	must(t, r.summarize(root))
 	return r
@@ -124,8 +124,8 @@ output "id" { value = data.terraform_remote_state.net.outputs.id }`), 0o600))
 		} {
 			must(t, os.WriteFile(dir+"/net.tfstate", []byte(c.state), 0o600))
 			log, _ := command(t, tool, dir, "plan", "-no-color").CombinedOutput()
-			net := &Root{Result: summary.Result{Node: graph.Node{Label: "net"}, Status: summary.Planned, Changes: []tfcli.Change{{Action: "output", Address: c.added}}}}
-			app := &Root{Result: summary.Result{Node: graph.Node{Label: "app"}, Status: summary.Failed}}
+			net := &Root{Label: "net", Status: summary.Planned, Changes: []tfcli.Change{{Action: "output", Address: c.added}}}
+			app := &Root{Label: "app", Status: summary.Failed}
 			r := &round{Rollout: &Rollout{Roots: []*Root{net, app}, Upstream: graph.Upstream{"app": {"net"}}}}
 			if r.findAwaited(t.Context(), app, string(log)); app.Status != c.want {
 				t.Errorf("%+v: got %s for\n%s", c, app.Status, log)
@@ -141,13 +141,13 @@ func TestUnreadableUpstream(t *testing.T) {
 		app := r.Roots[0]
 		r.Upstream = graph.Upstream{app.Label: {"middle"}, "middle": {"net"}}
 		if selected {
-			r.Roots = append(r.Roots, &Root{Result: summary.Result{Node: graph.Node{Label: "net"}}})
+			r.Roots = append(r.Roots, &Root{Label: "net"})
 		}
 		watched := r.Upstream.Transitive(app.Label)
 		app.plan.Record.Earlier = (&round{Rollout: r, states: &stateCache{}}).versions(t.Context(), watched)
 		applying := &round{Rollout: r, states: &stateCache{}}
 		applying.states.offer(t.Context(), "net", &step.Reading{Version: "empty"})
-		now := savedplan.Description{Upstream: savedplan.Upstream{Earlier: applying.versions(t.Context(), watched)}}
+		now := savedplan.Description{Earlier: applying.versions(t.Context(), watched)}
 		if isStale := savedplan.Check(app.plan.Record, now) != savedplan.None; isStale != selected {
 			t.Errorf("selected: %t, stale: %t", selected, isStale)
 		}
@@ -166,8 +166,8 @@ func TestSpeculativePlanIsNotApplied(t *testing.T) {
 // The line of progress must not call such a root unchanged either.
 func TestEmptyPlanAwaitsChangingOutputs(t *testing.T) {
 	for action, want := range map[string]bool{"output": true, "add": false} {
-		net := &Root{Result: summary.Result{Node: graph.Node{Label: "net"}, Changes: []tfcli.Change{{Action: action}}}}
-		app := &Root{Result: summary.Result{Node: graph.Node{Label: "app"}, Status: summary.Unchanged}}
+		net := &Root{Label: "net", Changes: []tfcli.Change{{Action: action}}}
+		app := &Root{Label: "app", Status: summary.Unchanged}
 		r := &round{Rollout: &Rollout{Roots: []*Root{net, app}, Upstream: graph.Upstream{"app": {"net"}}}}
 		if r.awaitUpstreamPlans(app); (app.Shown() != summary.Unchanged) != want {
 			t.Errorf("after an upstream %s, it is shown as %q", action, app.Shown())

@@ -78,7 +78,7 @@ func (s savedRoot) record() savedplan.Description {
 	if s.Record != nil {
 		return *s.Record
 	}
-	return savedplan.Description{Upstream: savedplan.Upstream{Outputs: s.Upstream, Watched: s.Watched, Kept: s.Kept, Outdated: s.Outdated}}
+	return savedplan.Description{Outputs: s.Upstream, Watched: s.Watched, Kept: s.Kept, Outdated: s.Outdated}
 }
 
 // planPath returns a root's file, such as live+prod@tf.tfplan. Different labels have different files.

@@ -10,12 +10,11 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
 // planned returns a root whose plan has some changes of each action.
 func planned(label string, each int, actions ...string) Result {
-	r := Result{Node: graph.Node{Label: label}, Status: Planned, State: stateaddr.Address{Backend: "s3", Location: "acme-states/" + label}}
+	r := Result{Label: label, Status: Planned, State: stateaddr.Address{Backend: "s3", Location: "acme-states/" + label}}
 	for _, action := range actions {
 		for i := range each {
 			address := fmt.Sprintf("aws.%s%d", action, i)
@@ -28,7 +27,7 @@ func planned(label string, each int, actions ...string) Result {
 }
 
 func failed(label string) Result {
-	return Result{Node: graph.Node{Label: label}, Status: Failed, Note: "plan failed: Invalid index; see the log"}
+	return Result{Label: label, Status: Failed, Note: "plan failed: Invalid index; see the log"}
 }
 
 func TestHeading(t *testing.T) {
@@ -111,7 +110,7 @@ func TestLongWordsAreBroken(t *testing.T) {
 }
 
 func TestGraphs(t *testing.T) {
-	roots := []Result{{Node: graph.Node{Label: "//net_a:tf"}}, {Node: graph.Node{Label: `//_b_/"<\`, After: []string{"//net_a:tf"}}}}
+	roots := []Result{{Label: "//net_a:tf"}, {Label: `//_b_/"<\`, After: []string{"//net_a:tf"}}}
 	want := []string{`flowchart LR
   r0["//net_a:tf"]
   r1["//#95;b#95;/#34;#60;#92;"]
@@ -138,7 +137,7 @@ func TestTableFitsAnyWidth(t *testing.T) {
 	provisional.Provisional = true
 	roots := []Result{planned("//db:prod", 12, "add", "import"), provisional, failed("//web:prod")}
 	for i := range 200 {
-		roots = append(roots, Result{Node: graph.Node{Label: fmt.Sprint("//quiet:", i)}, Status: Unchanged, Counts: &tfcli.Counts{}})
+		roots = append(roots, Result{Label: fmt.Sprint("//quiet:", i), Status: Unchanged, Counts: &tfcli.Counts{}})
 	}
 	s := New(roots, []string{"//gone:prod"})
 	for width := 20; width < 260; width += 3 {

@@ -17,7 +17,7 @@ import (
 // settings reads "key=a bucket=b".
 func settings(text string) tfcli.Settings {
 	s := tfcli.Settings{}
-	for _, pair := range strings.Fields(text) {
+	for pair := range strings.FieldsSeq(text) {
 		name, value, _ := strings.Cut(pair, "=")
 		s[name] = value
 	}
@@ -34,21 +34,19 @@ func (s situation) factors(t *testing.T) factors {
 	dir := filepath.Join(t.TempDir(), "live")
 	record := func(text string) tfcli.InitializedBackend {
 		if text == "" {
-			return tfcli.InitializedBackend{Backend: tfcli.Backend{Type: tfcli.Local}}
+			return tfcli.InitializedBackend{Type: tfcli.Local}
 		}
-		return tfcli.InitializedBackend{Backend: tfcli.Backend{Type: "s3", Config: settings(s.block + " " + text)}, Found: true}
+		return tfcli.InitializedBackend{Type: "s3", Config: settings(s.block + " " + text), Found: true}
 	}
 	f := factors{
-		Setup: Setup{
-			Block: &config.Backend{Type: "s3", Settings: map[string]cty.Value{}}, Checkout: filepath.Dir(dir), Source: dir, Package: dir, Dir: dir,
-		},
+		Block: &config.Backend{Type: "s3", Settings: map[string]cty.Value{}}, Checkout: filepath.Dir(dir), Source: dir, Package: dir, Dir: dir,
 		record: record(s.record), initialized: s.record != "", plain: record(s.plain),
 		line: tfcli.Command("init"), given: settings(s.shell), isUpstream: s.isUpstream, context: stateaddr.Context{Dir: dir},
 	}
 	for name := range settings(s.block) {
 		f.Block.Settings[name] = cty.StringVal(settings(s.block).Text(name))
 	}
-	for _, pair := range strings.Fields(s.shell) {
+	for pair := range strings.FieldsSeq(s.shell) {
 		f.line = f.line.With(tfcli.Option("backend-config", pair))
 	}
 	if s.declared != "" {

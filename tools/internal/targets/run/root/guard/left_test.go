@@ -55,7 +55,7 @@ func TestReach(t *testing.T) {
 		"the host as a user":       {http, stateaddr.Address{Backend: "http", Location: "https://own.example@other.example/old"}, ""},
 		"no TLS":                   {http, stateaddr.Address{Backend: "http", Location: "http://own.example/old"}, ""},
 	} {
-		old, workspace, err := reach(inventory.Left{Entry: inventory.Entry{State: c.left}}, c.own)
+		old, workspace, err := reach(inventory.Left{State: c.left}, c.own)
 		own := stateaddr.Of(c.own, stateaddr.Context{})
 		var got stateaddr.Address
 		if err == nil && sharesServer(c.left, own) {

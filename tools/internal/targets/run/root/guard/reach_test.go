@@ -33,7 +33,7 @@ func TestLeftStatesThatMustNotBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		plans := NewPlans(t.Context(), &backend.Binding{Target: root}, nil)
-		left := inventory.Left{Entry: inventory.Entry{State: stateaddr.Of(c.left, stateaddr.Context{Workspace: tfcli.DefaultWorkspace})}}
+		left := inventory.Left{State: stateaddr.Of(c.left, stateaddr.Context{Workspace: tfcli.DefaultWorkspace})}
 		if got := plans.locate(left).obstacle; !errors.Is(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}

@@ -34,7 +34,7 @@ const (
 
 func newGitHub(env process.Env, environment string) gitHub {
 	return gitHub{
-		api: api{url: env.Get("GITHUB_API_URL"), token: env.Get(TokenVariable)}, env: env,
+		url: env.Get("GITHUB_API_URL"), token: env.Get(TokenVariable), env: env,
 		repository: "/repos/" + env.Get("GITHUB_REPOSITORY"), environment: environment,
 	}
 }
