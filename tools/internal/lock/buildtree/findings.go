@@ -17,9 +17,6 @@ type Findings struct {
 	isUnabridged bool
 }
 
-// NewFindings returns empty ones, whose messages may have whole lists.
-func NewFindings(isUnabridged bool) *Findings { return &Findings{isUnabridged: isUnabridged} }
-
 // Problem adds to Problems.
 func (f *Findings) Problem(format string, args ...any) {
 	f.Problems = append(f.Problems, fmt.Sprintf(format, args...))

@@ -2,7 +2,7 @@
 // no directory of the checkout.
 //
 //	stage     describes the packages of a mirror
-//	store     verifies an archive and unpacks it, for the short commands and for bundles (entry.go)
+//	store     verifies an archive, and unpacks it with mirror/fetch/extract.go, for the short commands and for bundles
 //	ondemand  has Bazel fetch a missing package
 //	unpacked  finds and checks a provider that is unpacked
 //

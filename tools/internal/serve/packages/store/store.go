@@ -1,4 +1,4 @@
-// Package store fetches for a bundle what package ondemand has Bazel fetch. It finds an archive on the disk, verifies it, and unpacks it
+// Package store unpacks the packages for the short commands and for bundles. It finds an archive on the disk, verifies it, and unpacks it
 // into a directory of the user's cache, which all checkouts share. It never uses the network.
 //
 // An entry of the store has the layout of a provider's repository:
