@@ -28,6 +28,8 @@ type Row struct {
 	Source  string       `json:"source"`
 	Differs bool         `json:"differs"`
 	Cells   []Cell       `json:"cells"` // one for each column
+
+	crossed []string // two roots that differ, if the cells are equal
 }
 
 // Cell has the versions of one column, oldest first. It is empty if no root of that column uses the source.
@@ -86,7 +88,7 @@ func New(trees []resolution.Tree, columns []resolution.Column, tool provider.Too
 	if t.isGrouped {
 		t.Columns = group(byRoot)
 	}
-	cells := map[subject][]Cell{}
+	cells, twins := map[subject][]Cell{}, findTwins(columns)
 	for i, column := range t.Columns {
 		for _, root := range column.Roots {
 			for s, used := range byRoot[root] {
@@ -100,9 +102,30 @@ func New(trees []resolution.Tree, columns []resolution.Column, tool provider.Too
 		}
 	}
 	for _, s := range slices.SortedFunc(maps.Keys(cells), subject.compare) {
-		t.Rows = append(t.Rows, Row{Kind: s.kind, Source: s.source, Differs: t.differ(cells[s]), Cells: cells[s]})
+		row := Row{Kind: s.kind, Source: s.source, Differs: t.differ(cells[s]), Cells: cells[s]}
+		isCrossed := func(pair []string) bool { return !slices.Equal(byRoot[pair[0]][s], byRoot[pair[1]][s]) }
+		if i := slices.IndexFunc(twins, isCrossed); i >= 0 && !row.Differs {
+			row.Differs, row.crossed = true, twins[i]
+		}
+		t.Rows = append(t.Rows, row)
 	}
 	return t
+}
+
+// findTwins pairs the roots of different columns whose paths are the same apart from their patterns, such as dev/app and prod/app.
+func findTwins(columns []resolution.Column) (pairs [][]string) {
+	first := map[string]string{}
+	for _, column := range columns {
+		prefix := strings.TrimSuffix(strings.TrimPrefix(column.Name, "//"), "...")
+		for _, root := range column.Roots {
+			if rest := strings.TrimPrefix(strings.TrimPrefix(root, "//"), prefix); first[rest] == "" {
+				first[rest] = root
+			} else {
+				pairs = append(pairs, []string{first[rest], root})
+			}
+		}
+	}
+	return pairs
 }
 
 // versionsOf leaves out a provider that is only kept for the state, so that its removal from dev shows as a difference.

@@ -52,6 +52,26 @@ func TestColumnsOfPatterns(t *testing.T) {
 * marks the rows that differ.`)
 }
 
+func TestCrossedVersions(t *testing.T) {
+	at := func(root, random, aws string) resolution.Tree {
+		return tree(root, providerAt("random", random), providerAt("aws", aws))
+	}
+	trees := []resolution.Tree{
+		at("dev/app", "1.2.0", "6.0.0"), at("dev/db", "1.1.0", "5.0.0"), at("dev/extra", "1.1.0", "6.0.0"),
+		at("prod/app", "1.1.0", "6.0.0"), at("prod/db", "1.2.0", "5.0.0"),
+	}
+	columns := []resolution.Column{
+		{Name: "//dev/...", Roots: []string{"dev/app", "dev/db", "dev/extra"}}, {Name: "//prod/...", Roots: []string{"prod/app", "prod/db"}},
+	}
+	expectText(t, New(trees, columns, provider.Terraform, ""), `
+  SOURCE       //dev/...     //prod/...
+  acme/aws     5.0.0, 6.0.0  5.0.0, 6.0.0
+* acme/random  1.1.0, 1.2.0  1.1.0, 1.2.0
+
+* marks the rows that differ.
+* acme/random differs between dev/app and prod/app, although its cells are equal.`)
+}
+
 func TestGroupsOfManyDirectories(t *testing.T) {
 	// 100 services use different sets of providers, in three environments.
 	repository := func(awsOf func(environment string, service int) string) (trees []resolution.Tree) {

@@ -29,6 +29,11 @@ func (t Table) Lines(tool provider.Tool) []string {
 	if slices.ContainsFunc(t.Rows, func(r Row) bool { return r.Differs }) {
 		lines = append(lines, "", "* marks the rows that differ.")
 	}
+	for _, r := range t.Rows {
+		if r.crossed != nil {
+			lines = append(lines, r.title(tool)+" differs between "+strings.Join(r.crossed, " and ")+", although its cells are equal.")
+		}
+	}
 	return lines
 }
 
