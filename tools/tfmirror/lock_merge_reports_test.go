@@ -95,7 +95,7 @@ func TestMergeIsSilentWhereOnlyOneSideHasChanged(t *testing.T) {
 }
 
 // The two files come from different sides, so the run writes an entry for a version that does not change.
-func TestMergeExplainsTheEntriesThatItWrites(t *testing.T) {
+func TestMergeOmitsTheEntriesThatItWrites(t *testing.T) {
 	w := newThreeStageTeam(t)
 	w.diverge(func() {
 		w.publishWidgetAndNet("1.1.0")
@@ -107,7 +107,7 @@ func TestMergeExplainsTheEntriesThatItWrites(t *testing.T) {
 	w.conflict("merge", "main")
 	w.take("--ours", bazelLock)
 	w.take("--theirs", "providers.json")
-	w.expectMentions(w.lock(0), map[string]int{"widget 1.2.0: its entry ": 1, "recorded anew": 0})
+	w.expectMentions(w.lock(0), map[string]int{"widget 1.2.0": 0, "wrote MODULE.bazel.lock": 1})
 }
 
 func TestMergeNamesTheCommitsThatDiffer(t *testing.T) {

@@ -29,7 +29,8 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 	if r.LacksReleases {
 		warnings = append(warnings, fmt.Sprintf("Versions of %s were not compared by directory. The log says why.", tool))
 	}
-	if name == "" || len(r.Diff)+len(warnings) == 0 || isForgotten {
+	hasChanges := slices.ContainsFunc(r.Diff, func(c resolution.Change) bool { return !c.IsUnused })
+	if name == "" || !hasChanges && len(warnings) == 0 || isForgotten {
 		return nil
 	}
 	shown := joinRefs(withToolEdits(r, r.Diff))

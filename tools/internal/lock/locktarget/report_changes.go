@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rogpeppe/go-internal/diff"
 
@@ -20,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // compare returns what a choice changes about some stored files. verified is nil if nothing had to be verified.
@@ -28,8 +30,12 @@ func compare(g gathered, c choice, from pin.Baseline, verified fact.Facts) []res
 }
 
 // pendingChanges returns what a choice changes in the working tree. head is the last commit, and may be nil.
-func pendingChanges(g gathered, c choice, head *pin.State, verified fact.Facts) []resolution.Change {
-	changes := compare(g, c, c.plan.Report.WorkingTree(head), verified)
+func pendingChanges(ctx context.Context, g gathered, c choice, head *pin.State, verified fact.Facts) []resolution.Change {
+	committed := sync.OnceValue(func() *pin.State {
+		state, _ := g.pastRecords(c.plan.Consumers, g.input.Now.Book).Offline().At(ctx, cmp.Or(g.Lock.Base, "HEAD")) // there may be no commit
+		return state
+	})
+	changes := compare(g, c, c.plan.Report.WorkingTreeSince(head, committed), verified)
 	if !g.writes { // a check explains why the files are out of date
 		return changes
 	}
@@ -56,7 +62,7 @@ func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, 
 		head, _ = g.history(nil).At(ctx, "HEAD") // nil without a commit, and empty outside Git
 		r.DiffersFromHead = head != nil && !maps.EqualFunc(head.Facts, g.facts, fact.Same) && canCommitLockfile(ctx, g)
 	}
-	r.Pending = pendingChanges(g, c, head, r.Facts)
+	r.Pending = pendingChanges(ctx, g, c, head, r.Facts)
 	if g.writes {
 		r.IsMerging = c.plan.Report.IsMerging()
 		r.Sides = c.plan.Report.Disputed(c.Mirror, factsAfter(g, c, r.Facts))
@@ -201,7 +207,8 @@ func lackingLines(g gathered, c choice) (lines []string) {
 	}
 	for _, p := range c.Packages {
 		if !stored[p] {
-			lines = append(lines, g.mirror.name+" lacks "+strings.TrimSpace(p.Provider+module.Shown(p.Module)+" "+p.Version))
+			name := strings.TrimSpace(p.Provider + module.Shown(p.Module) + " " + p.Version)
+			lines = append(lines, fmt.Sprintf("%s lacks %s (wanted by %s)", g.mirror.name, name, printable.Few(c.WantedBy[p])))
 		}
 	}
 	return lines

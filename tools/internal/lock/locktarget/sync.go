@@ -80,7 +80,7 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 	report.Errors = slices.Concat(report.Errors, stillLocked, replacedOwnBuilds(g, c.plan, facts), topVersionFileStops(g, c.plan, facts))
 	verified.Rows = append(verified.Rows, unavailableRows(g)...)
 	report.addLocked(g.checkout, verified)
-	report.Diff = pendingChanges(g, c, nil, verified.Facts)
+	report.Diff = pendingChanges(ctx, g, c, nil, verified.Facts)
 	report.Warnings = slices.Concat(report.Warnings, unused, onlyH1Warnings(g.checkout, c.plan, verified.OnlyH1, report.Diff),
 		lostPlatformWarnings(g, report.Diff, verified.Facts), oldTerraformWarnings(g, c.plan, verified.Facts), unmatchedSigners(g, asked),
 		overruledWarnings(ctx, g, c, verified.Facts), lostUpgradeWarnings(g, c))
