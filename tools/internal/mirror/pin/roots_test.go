@@ -64,8 +64,13 @@ func TestRootsWithRules(t *testing.T) {
 		},
 		"a list with a keep comment stays": func(r *repository) {
 			r.keepLists("app")
-			r.lock("--upgrade")
-			r.has("//app:prod", both("1.0.0"))
+			for _, flags := range []string{"--upgrade", "--upgrade=acme/widget", "--upgrade --root=//app:prod"} {
+				r.lock(flags)
+				r.has("//app:prod", both("1.0.0"))
+				if warnings := r.last.warnings["CheckUpgrade"]; len(warnings) != 1 {
+					r.Errorf("%s warns of %q", flags, warnings)
+				}
+			}
 			r.refuses("--upgrade=acme/widget:1.1.0 --root=//app:prod", errCheckUpgrade)
 		},
 		"a syntax error loses no version": func(r *repository) {
