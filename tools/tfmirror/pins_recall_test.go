@@ -189,6 +189,16 @@ func TestRenameIsNamedACommitLater(t *testing.T) {
 	w.expect("stacks/app:live", "widget:1.1.0")
 }
 
+// The target cannot tell this rule from one whose list was edited, so its error says what locking does with either.
+func TestLockKeepsTheListOfARenamedRule(t *testing.T) {
+	w := newStack(t, "dev")
+	w.commit()
+	w.replace(appBuildFile, `name = "prod"`, `name = "tf"`)
+	w.expectListRefused("stacks/app", "widget")
+	w.lock(0)
+	w.expect("stacks/app:tf", "widget:1.0.0")
+}
+
 func TestCheckOfTheInventory(t *testing.T) {
 	w := newStack(t, "dev")
 	w.commit()
