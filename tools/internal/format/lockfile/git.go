@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shell"
@@ -34,9 +35,18 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // bazelAt reads the lockfile at path as the git revision has it. It is nil if the revision has no such file. For "HEAD"
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
+	if first, _, isRange := strings.Cut(revision, ".."); isRange && first != "" {
+		return nil, &hub.Correction{Reason: "--base takes one revision, not a range", Old: "--base=" + revision, New: []string{"--base=" + first}}
+	}
 	if !fullName.MatchString(git.Qualify(revision)) && !git.IsRelativeToHead(revision) {
-		return nil, fmt.Errorf("%q is ambiguous: a pull request's branch can have a short name such as main. "+
-			"Use origin/BRANCH, a full name such as refs/remotes/origin/main, or a full commit id", revision)
+		reason := fmt.Sprintf("%q is ambiguous: a pull request's branch can have a short name such as main", revision)
+		id, _ := git.Runner{Dir: filepath.Dir(path)}.Line(ctx, "rev-parse", "--disambiguate="+revision) // it looks at no branch or tag
+		for _, name := range []string{"origin/" + revision, id} {
+			if meant, _ := git.At(filepath.Dir(path), name); meant != nil && name != "" && meant.Resolve(ctx) == nil {
+				return nil, &hub.Correction{Reason: reason, Old: "--base=" + revision, New: []string{"--base=" + name}}
+			}
+		}
+		return nil, errors.New(reason + ". Use origin/BRANCH, a full name such as refs/remotes/origin/main, or a full commit id")
 	}
 	base, err := git.At(filepath.Dir(path), revision)
 	if base == nil {

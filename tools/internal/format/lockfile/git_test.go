@@ -72,7 +72,7 @@ func TestRevisions(t *testing.T) {
 	}
 	for _, revision := range []string{"", "-x", "--output=x", "main", "v1", commits[1][:10]} {
 		_, err := bazelAt(t.Context(), path, revision)
-		if err == nil || !strings.Contains(err.Error(), "pull request") || !strings.Contains(err.Error(), "refs/remotes/origin/main") {
+		if err == nil || !strings.Contains(err.Error(), "pull request") {
 			t.Errorf("revision %q: %v", revision, err)
 		}
 	}

@@ -20,10 +20,12 @@ type LockOptions struct {
 	Options
 	MirrorJSON      string   // path of the file to gather into; empty if the entries are hand-written
 	Requirements    []string // paths of the root modules to gather, or patterns
+	Typed           []string // the user's flags, each as one word
 	Upgrade         pin.Upgrade
 	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
 
 	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
+	dir    string            // the working directory, relative to the workspace
 	isView bool
 
 	listsReleases bool // in a view; that reads every version file

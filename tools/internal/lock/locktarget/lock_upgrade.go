@@ -33,6 +33,7 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	if err != nil || !filepath.IsLocal(dir) {
 		dir = "."
 	}
+	o.dir = filepath.ToSlash(dir)
 	var patterns []string
 	for _, pattern := range slices.Concat(roots, like) {
 		rest := strings.TrimPrefix(pattern, "-")
@@ -41,7 +42,7 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 		if strings.TrimLeft(rest, "@") == "" {
 			return errors.New("--root and --like need a pattern, such as //live/dev/... Use --tree to list the directories")
 		}
-		absolute := bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir))
+		absolute := bazellabel.AbsolutePattern(pattern, o.dir)
 		switch { // pin.Widen must see the final slash of live/$UNSET, and tell the top directory from //$UNSET
 		case strings.HasSuffix(pattern, "/") && !strings.HasSuffix(absolute, "/"):
 			absolute += "/"
@@ -78,13 +79,42 @@ func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upg
 	u := o.Upgrade
 	u.Like = widen("--like", u.Like)
 	if o.Prune { // a state may still need what is pruned, so nothing is selected on a guess
-		return u, u.CheckPatterns(known)
+		if _, widened := pin.Widen(u.Roots, known); len(widened) > 0 {
+			return u, errors.New("--prune does not assume subdirectories, because their states may still need a provider. " +
+				"To prune them, write " + shell.Word("--root="+widened[0]))
+		}
+		return u, o.checkPatterns(u, known)
 	}
 	u.Roots = widen("--root", u.Roots)
 	if o.isView {
 		consumers = slices.Concat(consumers, r.units.Broken)
 	}
-	return u, u.CheckPatterns(consumers)
+	return u, o.checkPatterns(u, consumers)
+}
+
+// checkPatterns fails for a pattern that matches nothing. It corrects a list, and a pattern that only matches from the top.
+func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) error {
+	matches := func(pattern string) bool {
+		widened, _ := pin.Widen([]string{bazellabel.AbsolutePattern(pattern, o.dir)}, consumers)
+		return pin.Upgrade{Roots: widened}.CheckPatterns(consumers) == nil
+	}
+	err := u.CheckPatterns(consumers)
+	for _, word := range o.Typed {
+		if flag, list, _ := strings.Cut(word, "="); err != nil && (flag == "--root" || flag == "--like") && !matches(list) {
+			var meant []string
+			for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+				if !matches(part) && !strings.HasPrefix(part, ".") && matches("//"+part) {
+					part = "//" + part
+				}
+				meant = append(meant, flag+"="+part)
+			}
+			if len(meant) > 0 && meant[0] != word {
+				const reason = " matches no locked directory. The flag takes one pattern, which starts at the working directory or with //"
+				return &hub.Correction{Reason: word + reason, Old: word, New: meant}
+			}
+		}
+	}
+	return err
 }
 
 func (o *LockOptions) addUpgrade(text string) error {
