@@ -36,6 +36,9 @@ func TestRefusedSpellingEndsWithTheCorrectedCommand(t *testing.T) {
 		{"--check --base " + head[:8], "--check --base=" + head},
 		{"--upgrade --root=live/dev", "--upgrade --root=//live/dev"},
 		{"--upgrade --root=. --root=../db,live/prod/app", "--upgrade --root=. --root=../db --root=//live/prod/app"},
+		{"--upgrade=net --root=//live/prod", "--upgrade=" + host + "/other/vpc/aws --root=//live/prod"},
+		{"--upgrade=module.net --root=//live/prod", "--upgrade=" + host + "/other/vpc/aws --root=//live/prod"},
+		{"--upgrade=module.absent", "--tree"},
 		{"--rollback", "--upgrade=SOURCE:OLDER_VERSION --root=//DIRECTORY/..."},
 		{"--upgrade https://me:SECRET@" + host + "/VERSION.zip", "--upgrade=https://" + host + "/VERSION.zip"},
 	} {

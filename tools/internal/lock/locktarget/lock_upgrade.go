@@ -93,6 +93,7 @@ func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upg
 }
 
 // checkPatterns fails for a pattern that matches nothing. It corrects a list, and a pattern that only matches from the top.
+// It also fails if --upgrade names a module block.
 func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) error {
 	matches := func(pattern string) bool {
 		widened, _ := pin.Widen([]string{bazellabel.AbsolutePattern(pattern, o.dir)}, consumers)
@@ -100,6 +101,11 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 	}
 	err := u.CheckPatterns(consumers)
 	for _, word := range o.Typed {
+		if text, isUpgrade := strings.CutPrefix(word, "--upgrade="); isUpgrade && err == nil {
+			if meant := o.flagsForBlock(text, u, consumers); len(meant) > 0 {
+				return &hub.Correction{Reason: word + ": the flag takes a source, not a module block, and edits no tag", Old: word, New: meant}
+			}
+		}
 		if flag, list, _ := strings.Cut(word, "="); err != nil && (flag == "--root" || flag == "--like") && !matches(list) {
 			var meant []string
 			for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
@@ -117,6 +123,31 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 	return err
 }
 
+// flagsForBlock returns what to type in place of --upgrade=NAME, if only module blocks have that name.
+func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.Consumer) (flags []string) {
+	name, _, _ := strings.Cut(text, ":")
+	if source, _ := expandModuleName(text, o.Lock.Request); source != text || isToolOrProvider(name, o.Lock.Request) {
+		return nil
+	}
+	asProvider, _ := providerNamed(name, o.Lock.Request) // which may not be locked yet
+	for _, c := range slices.DeleteFunc(slices.Clone(consumers), func(c *pin.Consumer) bool { return c.Config == nil || !u.Selects(c) }) {
+		if len(c.Config.Wants[asProvider]) > 0 {
+			return nil
+		}
+		for _, call := range c.Config.Calls {
+			s, err := module.ParseSource(module.WithoutCommit(call.Source), o.Lock.Request.Tool)
+			isNamed := !call.IsNested && strings.HasSuffix("."+call.Address, ".module."+strings.TrimPrefix(name, "module."))
+			if err == nil && isNamed && (!s.IsGit() || !s.IsRelease()) { // naming the source of a tag would accept a moved tag
+				flags = append(flags, "--upgrade="+pin.Short(s.Package, o.Lock.Request.Tool)+text[len(name):])
+			}
+		}
+	}
+	if len(flags) == 0 && strings.HasPrefix(name, "module.") {
+		return []string{"--tree"}
+	}
+	return distinct(flags)
+}
+
 func (o *LockOptions) addUpgrade(text string) error {
 	isScoped := len(o.Upgrade.Roots) > 0
 	if text == "all" {
@@ -126,6 +157,9 @@ func (o *LockOptions) addUpgrade(text string) error {
 	text, err := expandModuleName(text, o.Lock.Request)
 	if err != nil {
 		return err
+	}
+	if strings.HasPrefix(text, "module.") && shortName.MatchString(text) {
+		return nil // checkPatterns refuses it, once the blocks have been read
 	}
 	name, version, err := splitUpgrade(text, o.Lock.Request)
 	if err != nil {
