@@ -102,3 +102,18 @@ func TestRootGetsTheRecordedVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestLockFileChoosesAmongListedVersions(t *testing.T) {
+	t.Parallel()
+	demo, _ := provider.ParseAddress("acme/demo", provider.Terraform)
+	m := Module{Tool: provider.Terraform, Root: "//live:prod", Dir: "_main/live", Checkout: t.TempDir()}
+	m.Mirror = stage.Mirror{Packages: packages, Needs: []string{"acme/demo:1.4.0", "acme/demo:1.10.0"}}
+	text := strings.Replace(demoBlock("1.4.0"), "acme", "registry.terraform.io/acme", 1)
+	lock, err := lockfile.ReadDependencyLock(saved(t, m.Checkout, stage.LockFile, text), m.Tool)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := m.SelectPackage(demo, provider.Any, lock); err != nil || got.Version != "1.4.0" {
+		t.Errorf("got %v, %v", got, err)
+	}
+}

@@ -52,7 +52,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	switch {
 	case f.Required.Newest(listed) != "" && !slices.Contains(listed, locked):
 		return nil, tfversions.ListDiffers([]string{cmp.Or(m.Root, m.Label)}, a.Short(m.Tool), f.Required.Newest(listed), locked)
-	case locked != "" && locked != choice.Version && !overrulesRecord:
+	case locked != "" && locked != choice.Version && !slices.Contains(listed, choice.Version) && !overrulesRecord:
 		return nil, fmt.Errorf("%s has %s %s, but the locked version for %s is %s.\n"+
 			"If Git does not track that file, delete it. Otherwise run: %s",
 			m.lockPath(), a.Short(m.Tool), version, cmp.Or(m.Root, m.Label), locked, syncCommand)
