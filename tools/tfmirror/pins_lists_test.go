@@ -91,6 +91,54 @@ func TestEditedListIsNotLostSilently(t *testing.T) {
 	}
 }
 
+func TestExcludedEditOfAListIsNamed(t *testing.T) {
+	w := newStack(t, "dev")
+	w.replace(appBuildFile, "widget:1.0.0", "widget:2.0.0")
+	w.expectMentions(w.lock(0), map[string]int{":2.0.0 --root=//stacks/app:prod": 1})
+	w.expect("stacks/app:prod", "widget:1.0.0")
+}
+
+// The section of such a root has its whole label, and lies in the file of its module. Both modules have 1.1.0.
+func TestRootInAnotherPackageKeepsItsVersion(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		edit         func(*team)
+		module, root string
+	}{
+		"moved":        {func(w *team) { w.move("envs/eu", "envs/europe") }, "stacks/app", "//envs/europe:tf"},
+		"other module": {func(w *team) { w.replace("envs/eu/BUILD.bazel", "//stacks/app", "//next") }, "next", "//envs/eu:tf"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, widget := newStack(t, "dev"), sourceNamed("widget")
+			w.root("next", "widget", ">= 1.0")
+			w.write("envs/eu/BUILD.bazel",
+				`tf_root_module(name = "tf", module = "//stacks/app", workspace = "eu", providers = ["`+widget+`:1.0.0"])`)
+			w.sync(0)
+			w.upgrade("widget", "--root=//next")
+			w.commit()
+			c.edit(w)
+			w.update()
+			w.expectSame("version", "1.0.0", strings.Join(w.recordOf(c.module).OfTarget(c.root, widget).Versions(), " "))
+			w.expectSame("sections", 2, len(w.recordOf("stacks/app").Targets)+len(w.recordOf("next").Targets))
+			w.expectChanges(w.lock(0, "--check", fromMain, "--json"))
+			w.upgrade("widget", "--root="+c.root)
+			w.expectSame("changes since the base", 1, len(w.changes(w.lock(0, "--check", fromMain, "--json"))))
+		})
+	}
+}
+
+// Each side gives the other root a section with 1.0.0, so neither side's file has both upgrades.
+func TestCommittedMergeKeepsTheUpgradesOfBothRoots(t *testing.T) {
+	w := newTeam(t).startStack(false)
+	w.diverge(func() { w.upgrade("widget", appDev) }, func() { w.upgrade("widget", appProd) })
+	w.conflict("merge", "main")
+	w.take("--ours", tfversions.FileName)
+	w.commit()
+	w.expectMentions(w.relock(), map[string]int{"--upgrade=": 0})
+	w.expect("stacks/app:dev", "net:1.0.0 widget:1.1.0")
+	w.expect("stacks/app:prod", "net:1.0.0 widget:1.1.0")
+}
+
 func TestInventoryHasNoVersions(t *testing.T) {
 	w := newStack(t, "dev")
 	w.sync(0)

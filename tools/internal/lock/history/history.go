@@ -83,9 +83,9 @@ func (w Reader) Merge(ctx context.Context) (*pin.Merge, error) {
 	if commits.Committed == "" {
 		m.Incoming = commits.Theirs
 	}
-	// Git has merged the records of a committed merge, unless a side is in the former format.
+	// Git has merged the records of a committed merge, unless a side is in the former format, or has given a root a section of its own.
 	present := w.Present
-	if commits.Committed != "" {
+	if commits.Committed != "" && !slices.ContainsFunc(w.Consumers, func(c *pin.Consumer) bool { return c.Listed }) {
 		w.Present = nil
 	}
 	err = w.readSides(ctx, m, commits)
@@ -249,6 +249,12 @@ func (w Reader) read(ctx context.Context, commit string, parsed *buildFileCache)
 			}
 		}
 		addLock(dir, lockOf(old))
+	}
+	for _, c := range w.Consumers {
+		if lists, pkg := f.Lists[c.Label], pin.DirectoryOf(c.Label); lists.IsRoot && (lists.Module != c.Dir || formerPath[pkg] != pkg) {
+			lists.IsUnrecorded = true
+			f.Lists[c.Label] = lists
+		}
 	}
 	w.convert(&f)
 	return pin.NewState(f, nil), nil

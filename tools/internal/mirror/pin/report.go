@@ -39,21 +39,21 @@ func (rp Report) HasStaleLists() bool {
 // restored the record, and the two look alike.
 func (rp Report) ResetLists() (warnings []string) {
 	type reset struct{ source, listed, recorded string }
-	holders := map[reset][]*Consumer{}
+	holders := map[reset][]string{} // labels
 	for _, c := range filter(rp.Consumers, func(c *Consumer) bool { return c.Listed && !rp.Now.Lists[c.Label].IsRestored }) {
 		for _, use := range rp.Versions[c] {
 			listed, had := rp.Now.listed(c, use), use.Newest(rp.Now.pinned(c, use))
-			if use.Newest(listed) != "" && had != "" && !slices.Contains(listed, had) && !slices.Contains(listed, use.Version) {
-				r := reset{Short(use.Source, rp.Now.Tool), use.Newest(listed), had}
-				holders[r] = slices.Compact(append(holders[r], c))
+			lost := use.Newest(listed)
+			if use.Kind == Provider { // a module's other versions may be those of other calls
+				lost = cmp.Or(lost, highest(listed))
+			}
+			if lost != "" && had != "" && !slices.Contains(listed, had) && !slices.Contains(listed, use.Version) {
+				r := reset{Short(use.Source, rp.Now.Tool), lost, had}
+				holders[r] = slices.Compact(append(holders[r], c.Label))
 			}
 		}
 	}
-	for r, all := range holders {
-		var labels []string
-		for _, c := range all {
-			labels = append(labels, c.Label)
-		}
+	for r, labels := range holders {
 		warnings = append(warnings, tfversions.ListDiffers(labels, r.source, r.listed, r.recorded).Error())
 	}
 	slices.Sort(warnings)

@@ -61,7 +61,8 @@ type Lists struct {
 	Present            bool     // the providers attribute is a literal list
 	Providers, Modules []string // the elements, such as acme/widget:1.0.0 and acme/net/aws/1.0.0
 	IsRestored         bool     // the root continues one whose rule is gone. The lists are that rule's, if the last commit has it
-	IsUnrecorded       bool     // the rule is new or renamed since the last sync, so the directory's record cannot know it
+	IsUnrecorded       bool     // the root is new, or has another label or module than the records know
+	Module             string   // the directory of a root's module; only the lists of a commit have it
 }
 
 // HasVersions reports whether the lists pin anything: a remote module, or a provider with its version.

@@ -41,6 +41,8 @@ func (s *Set) matchRoots() error {
 		if !r.isLeftOver() {
 			r.match = s.comparison.Matches[r.Label()]
 			r.isNew = hasRecord && r.match.Kind == inventory.New
+			e := r.match.Entry
+			r.isUnrecorded = r.isNew || e != nil && (e.Label != r.Label() || e.Module != r.asFound.Module)
 			r.restored = s.restoredLists(r)
 		}
 	}

@@ -45,8 +45,8 @@ func (s *Set) Lists() map[string]pin.Lists {
 	for _, r := range s.All {
 		if r.restored.IsRestored {
 			all[r.Label()] = r.restored
-		} else if lists, e := all[r.Label()], r.match.Entry; r.Rule != nil {
-			lists.IsUnrecorded = r.isNew || e != nil && bazellabel.Name(e.Label) != r.name
+		} else if lists := all[r.Label()]; r.Rule != nil {
+			lists.IsUnrecorded = r.isUnrecorded
 			all[r.Label()] = lists
 		}
 	}
@@ -75,7 +75,9 @@ func ParseLists(dir string, text []byte) map[string]pin.Lists {
 	}
 	all := map[string]pin.Lists{}
 	for _, r := range f.Rules {
-		all[bazellabel.Of(dir, r.Name())] = listsOf(r)
+		lists := listsOf(r)
+		lists.Module, _ = bazellabel.Split(r.AttrString("module"), dir)
+		all[bazellabel.Of(dir, r.Name())] = lists
 	}
 	return all
 }

@@ -65,6 +65,8 @@ type Root struct {
 	isUnproven  bool                  // see unprovenSyntax
 	call        *build.Rule           // its rule once it is generated; nil if that stays as it is
 
+	isUnrecorded bool // see pin.Lists
+
 	after   []string // inferred labels; nil leaves the attribute alone
 	viewers []string // packages that have to be added to its visibility
 }
