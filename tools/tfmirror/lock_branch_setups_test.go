@@ -174,6 +174,24 @@ func TestKeptListKeepsItsCommit(t *testing.T) {
 	w.expectMentions(w.read("dev/BUILD.bazel"), map[string]int{pinned: 2})
 }
 
+func TestListFollowsARestoredCommit(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.write("BUILD.bazel", "")
+	w.sync(0)
+	w.commit()
+	tried := w.advance("tried")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.commit()
+	w.git("checkout", "HEAD~1", "--", "dev/"+tfversions.FileName)
+	w.lock(codeDifference, "--check")
+	advice := []string{"--upgrade=" + w.source + ":" + tried, "--root=//dev:dev", "--root=//dev:tf"}
+	w.expectMentions(w.lock(0), map[string]int{advice[0]: 1})
+	w.expectMentions(w.read("dev/BUILD.bazel"), map[string]int{tried: 0})
+	w.settled()
+	w.lock(0, advice...)
+	w.expectMentions(w.read("dev/BUILD.bazel"), map[string]int{tried: 2})
+}
+
 // prod is the last directory with its commit. It must never get that of qa.
 func TestKillWhileACommitIsReplaced(t *testing.T) {
 	testtools.Long(t)

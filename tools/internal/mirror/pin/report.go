@@ -25,7 +25,7 @@ type Report struct {
 // HasStaleLists reports whether the lists of any consumer have another version than it uses.
 func (rp Report) HasStaleLists() bool {
 	return slices.ContainsFunc(rp.Consumers, func(c *Consumer) bool {
-		return c.Listed && slices.ContainsFunc(rp.Versions[c], func(use Use) bool {
+		return len(rp.staleBranches(c)) > 0 || c.Listed && slices.ContainsFunc(rp.Versions[c], func(use Use) bool {
 			listed := rp.Now.listed(c, use)
 			if use.IsRecalled { // once its block is current again, sync cannot tell that it has been away
 				return true
@@ -33,6 +33,22 @@ func (rp Report) HasStaleLists() bool {
 			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
 		})
 	})
+}
+
+// staleBranches returns the packages of Git branches that a consumer calls and its list lacks, each by the package that is listed instead.
+func (rp Report) staleBranches(c *Consumer) map[string]string {
+	if !c.Listed || !c.IsValid() {
+		return nil
+	}
+	stale, listed := map[string]string{}, rp.Now.Lists[c.Label].Modules
+	for _, call := range c.resolvedCalls() {
+		used := call.Found.Package
+		i := slices.IndexFunc(listed, func(name string) bool { return module.WithoutCommit(name) == module.WithoutCommit(used) })
+		if i >= 0 && !slices.Contains(listed, used) {
+			stale[listed[i]] = used
+		}
+	}
+	return stale
 }
 
 // ResetLists returns a warning for each version that lists have against their records, and lose. Someone has edited the list, or has
@@ -50,6 +66,13 @@ func (rp Report) ResetLists() (warnings []string) {
 			if lost != "" && had != "" && !slices.Contains(listed, had) && !slices.Contains(listed, use.Version) {
 				r := reset{Short(use.Source, rp.Now.Tool), lost, had}
 				holders[r] = slices.Compact(append(holders[r], c.Label))
+			}
+		}
+		for listed, used := range rp.staleBranches(c) {
+			branch, commit := module.CutCommit(listed)
+			r := reset{module.Shown(branch), cmp.Or(commit, revisionOf(rp.Now.Facts, branch)), rp.Now.commitOf(c, branch)}
+			if r.listed != "" && r.recorded != "" && r.listed != r.recorded && used != module.AtCommit(branch, r.listed) {
+				holders[r] = append(holders[r], c.Label)
 			}
 		}
 	}
