@@ -30,7 +30,7 @@ func testStoredInventory(m monorepo) {
 	run("question", testStoredClaim)
 }
 
-// inventory returns what the file says, without the versions of its roots, which sync no longer stores there.
+// inventory returns what the file says, without the versions of its roots, which sync drops if a record has them.
 func (s stored) inventory() (content map[string]any) {
 	s.must(json.Unmarshal([]byte(s.read("tf_inventory.json")), &content))
 	for _, root := range content["roots"].([]any) {

@@ -172,6 +172,7 @@ func TestFrozenRoots(t *testing.T) {
 			for _, version := range []string{"1.0.0", "1.1.0", "1.2.0"} {
 				w.publish("widget", version)
 			}
+			w.publish("gadget", "2.0.0")
 			w.thaw(sample)
 			w.sync(0, "--check")
 			w.expectNothingToLock()

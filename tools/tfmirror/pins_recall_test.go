@@ -199,6 +199,86 @@ func TestLockKeepsTheListOfARenamedRule(t *testing.T) {
 	w.expect("stacks/app:tf", "widget:1.0.0")
 }
 
+func TestInventoryKeepsWhatNoRecordHas(t *testing.T) {
+	t.Parallel()
+	setups := map[string]func(*testing.T) (w *team, listed string){
+		"hand-written mirror": func(t *testing.T) (*team, string) {
+			w := newTeam(t)
+			w.handWritten = []string{sourceNamed("widget") + ":1.0.0", sourceNamed("widget") + ":1.1.0"}
+			w.publish("widget", "1.0.0")
+			w.publish("widget", "1.1.0")
+			w.stack("stacks/app", "widget", "~> 1.0")
+			w.update()
+			w.commit()
+			before, after, _ := strings.Cut(w.read(appBuildFile), `name = "prod"`)
+			w.write(appBuildFile, before+`name = "prod"`+strings.Replace(after, ":1.1.0", ":1.0.0", 1))
+			w.sync(0)
+			return w, "widget:1.0.0"
+		},
+		"provider of the state": func(t *testing.T) (*team, string) {
+			w := newStack(t, "dev")
+			w.publish("gadget", "2.0.0")
+			w.root("stacks/app", "widget", "~> 1.0", "gadget", "~> 2.0")
+			w.sync(0)
+			w.root("stacks/app", "widget", "~> 1.0")
+			w.sync(0)
+			w.expectMentions(w.read(inventory.FileName), map[string]int{"widget": 0})
+			return w, "gadget:2.0.0"
+		},
+	}
+	for name, setup := range setups {
+		t.Run(name, func(t *testing.T) {
+			w, listed := setup(t)
+			want := map[string]int{listed: strings.Count(w.read(appBuildFile), listed)}
+			w.deleteRoot("stacks/app", "prod")
+			w.commit()
+			w.update()
+			w.expectMentions(w.read(appBuildFile), want)
+			w.expect("stacks/app:prod", "widget:1.0.0")
+
+			w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
+			w.deleteRoot("stacks/app", "prod")
+			w.update()
+			w.commit()
+			w.sync(0, "--moved=//stacks/app:prod=//stacks/app:live")
+			w.settled()
+			w.expectMentions(w.read(appBuildFile), want)
+			w.expect("stacks/app:live", "widget:1.0.0")
+		})
+	}
+}
+
+// The left state of qa has gadget in the inventory, and widget in the record.
+func TestFrozenProviderOfALeftState(t *testing.T) {
+	w := newTeam(t)
+	w.thaw("generation_21")
+	w.sync(0, "--moved=//stacks/app:qa=//stacks/app:test")
+	w.expectMentions(w.read(appBuildFile), map[string]int{"gadget:2.0.0": 3})
+}
+
+// With a hand-written mirror, the lock target raises the list and the inventory. A bot may commit only the list.
+func TestInventoryFollowsTheLists(t *testing.T) {
+	w := newTeam(t)
+	w.handWritten = []string{sourceNamed("widget") + ":~> 1.0", sourceNamed("widget") + ":1.0.0"}
+	w.publish("widget", "1.0.0")
+	w.stack("stacks/app", "widget", "~> 1.0")
+	w.update()
+	w.commit()
+	w.publish("widget", "1.1.0")
+	w.upgrade("widget")
+	w.expectMentions(w.read(inventory.FileName), map[string]int{"widget:1.1.0": 2})
+	w.git("checkout", inventory.FileName)
+	w.commit()
+	w.deleteRoot("stacks/app", "prod")
+	w.sync(0)
+	w.expect("stacks/app:prod", "widget:1.1.0")
+
+	w.git("checkout", inventory.FileName)
+	w.deleteRoot("stacks/app", "prod")
+	w.commit()
+	w.expectMentions(strings.Join(w.syncReport(0).Warnings, "\n"), map[string]int{"widget:1.0.0": 1})
+}
+
 func TestCheckOfTheInventory(t *testing.T) {
 	w := newStack(t, "dev")
 	w.commit()

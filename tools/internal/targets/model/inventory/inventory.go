@@ -52,7 +52,7 @@ type Entry struct {
 	State  stateaddr.Address  `json:"state,omitzero"`   // as far as the code gives it
 	Values environment.Values `json:"values,omitzero"`
 
-	// Providers and Modules are the lists of the rule. Sync stores none, but did up to generation 20.
+	// Providers and Modules are the elements of the rule's lists that no record has. Up to generation 20, sync stored the whole lists.
 	Providers []string `json:"providers,omitempty"`
 	Modules   []string `json:"remote_modules,omitempty"`
 
@@ -86,6 +86,11 @@ func Of(roots []*deployment.Evaluated) (v Inventory) {
 
 // HasPins reports whether the entry lists a provider or a remote module.
 func (e Entry) HasPins() bool { return len(e.Providers)+len(e.Modules) > 0 }
+
+// HasPinsOf reports whether two entries have the same lists.
+func (e Entry) HasPinsOf(other Entry) bool {
+	return slices.Equal(e.Providers, other.Providers) && slices.Equal(e.Modules, other.Modules)
+}
 
 // addressOf returns an address that is the same on every machine. A relative path stays relative, also outside the checkout.
 func addressOf(root *deployment.Evaluated) stateaddr.Address {
@@ -187,9 +192,9 @@ func (v Inventory) all() []Entry {
 	return entries
 }
 
-// Continuable returns the entries, and the left states that no root has continued yet. Only an earlier left state has its versions itself.
+// Continuable returns the entries, and the left states that no root has continued yet.
 func (v Inventory) Continuable() []Entry {
-	v.Left = slices.DeleteFunc(slices.Clone(v.Left), func(l Left) bool { return l.IsOwn || l.HasPins() })
+	v.Left = slices.DeleteFunc(slices.Clone(v.Left), func(l Left) bool { return l.IsOwn })
 	return v.all()
 }
 

@@ -92,5 +92,5 @@ func isSame(a, b *Entry) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Fits(*b)
+	return a.Fits(*b) && a.HasPinsOf(*b)
 }

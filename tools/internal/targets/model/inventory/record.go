@@ -15,6 +15,7 @@ type Outcome struct {
 	Entries   map[string]Entry
 	Shared    []deployment.Shared // the states that roots with different modules or values have
 	Abandoned []string            // the abandoned_states of all roots
+	Gone      map[string]Entry    // the former entries without a rule, by label, with the pins that their left states get
 
 	// These keep an entry whose root is gone, because the change may be unfinished.
 	LeftOver    []Entry // the rules that only wait to be deleted
@@ -89,8 +90,10 @@ func (c *Comparison) Record(o Outcome) Result {
 			result.Left = append(result.Left, l)
 		case !r.isLeft:
 			gone, rule := Left{Entry: l.Entry, ContinuedBy: c.candidates(r)}, o.leftOverRule(r.Entry)
-			gone.Providers, gone.Modules = nil, nil // the record may have newer ones
-			if rule != nil {                        // it may have moved
+			if e, isUpdated := o.Gone[r.Label]; isUpdated {
+				gone.Providers, gone.Modules = e.Providers, e.Modules
+			}
+			if rule != nil { // it may have moved
 				gone.Module = cmp.Or(rule.Module, gone.Module)
 			}
 			gone = k.complete(gone)

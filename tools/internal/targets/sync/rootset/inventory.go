@@ -182,15 +182,18 @@ func (s *Set) record() (inventory.Inventory, []deployment.Orphan) {
 		all = append(all, s.States.Evaluate(r))
 		outcome.Abandoned = append(outcome.Abandoned, evaluated.Abandoned...)
 		if r.call != nil {
-			evaluated.Generated = r.describeWith(s.tree, r.call.Attr, environment.MarkOfCall(r.call)).Generated
+			written := r.describeWith(s.tree, r.call.Attr, environment.MarkOfCall(r.call))
+			evaluated.Generated, evaluated.Providers, evaluated.RemoteModules = written.Generated, written.Providers, written.RemoteModules
 		}
 		if r.isLeftOver() && r.Rule != nil {
 			outcome.LeftOver = append(outcome.LeftOver, s.States.asFound(r).Entry)
 		}
 		if hasRule := r.Rule != nil || r.call != nil; hasRule && !r.isWithdrawn && !r.isLeftOver() {
-			outcome.Entries[r.Label()] = inventory.EntryOf(&evaluated)
+			e := inventory.EntryOf(&evaluated)
+			outcome.Entries[r.Label()] = s.withUnrecorded(e, evaluated.Providers, evaluated.RemoteModules, r.Consumer.Config)
 		}
 	}
+	outcome.Gone = s.goneEntries(outcome.Entries)
 	for _, shared := range s.States.Deployments.FindShared(all, nil) {
 		s.findings.Warn("%s", shared)
 	}

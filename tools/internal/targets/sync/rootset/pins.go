@@ -59,10 +59,9 @@ func (s *Set) restoredLists(r *Root) pin.Lists {
 	if e == nil || r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry()) {
 		return pin.Lists{}
 	}
-	// Up to generation 20, a left state took its root's versions out of the record.
-	isLeft := e.HasPins() && s.old.Find(e.Label) == nil
-	if rules := s.head.rules(); rules != nil && !isLeft {
-		e = cmp.Or(rules.Find(e.Label), e)
+	isLeft := e.HasPins() && s.old.Find(e.Label) == nil // no record has the pins of a left state
+	if !isLeft {
+		e = s.head.latest(e)
 	}
 	return pin.Lists{IsRoot: true, Present: e.HasPins(), Providers: e.Providers, Modules: e.Modules, IsRestored: true, IsUnrecorded: isLeft}
 }
@@ -140,7 +139,7 @@ func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *c
 // Adopt takes over the versions of a plan whose input begins with Consumers, and the configurations that it has read again with other
 // remote modules.
 func (s *Set) Adopt(plan *pin.Plan) {
-	s.packages.versions = plan.Versions
+	s.packages.versions, s.isHandWritten = plan.Versions, plan.HandWritten
 	for i, d := range s.Modules {
 		d.consumer = plan.Consumers[i]
 		if d.proxy != nil {
@@ -187,7 +186,7 @@ func (s *Set) Repin() (changes []buildtree.Change) {
 			changes = append(changes, change.WithOldNewlines())
 		}
 	}
-	return changes
+	return append(changes, s.repinInventory()...)
 }
 
 // Unmanaged returns the existing modules and their root modules, by the directory of the module.

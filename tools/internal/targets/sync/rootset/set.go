@@ -37,4 +37,6 @@ type Set struct {
 	shared     []deployment.Shared
 	removed    []string // labels of the roots that Settle has deleted
 	emptied    []string // labels of those that removeEmptied has
+
+	isHandWritten bool // the mirror is; set by Adopt
 }
