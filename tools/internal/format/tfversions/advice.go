@@ -61,7 +61,7 @@ var ErrListDiffers = errors.New("a BUILD file differs from " + FileName)
 func ListDiffers(labels []string, source, listed, recorded string) error {
 	flags := strings.Fields("--upgrade=" + source + ":" + listed + " --root=" + strings.Join(labels, " --root="))
 	return fmt.Errorf("%w: %s is locked at %s, but listed as %s in %s.\n"+
-		"`%s` keeps %s in a rule that is newly renamed or copied, or has `# keep`.\n"+
+		"`%s` keeps %s in a rule that is newly renamed, moved or copied, or has `# keep`.\n"+
 		"In any other, it keeps %s, and resets the list. To use %s there, run:\n    %s",
 		ErrListDiffers, source, recorded, listed, printable.Few(labels), hub.LockCommand(), listed, recorded, listed,
 		hub.LockCommand(shell.Words(flags...)))
