@@ -12,14 +12,13 @@ import (
 	"runtime"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/former"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -55,13 +54,7 @@ func (v *versionsFiles) load(dirs ...string) {
 		return
 	}
 	dirs = slices.DeleteFunc(dirs, func(dir string) bool { _, isRead := v.byDir[dir]; return isRead })
-	files := make([]*versionsFile, len(dirs))
-	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
-	for i, dir := range dirs {
-		group.Go(func() error { files[i] = v.read(dir); return nil })
-	}
-	_ = group.Wait() // each file has its own error
+	files := parallel.Map(runtime.GOMAXPROCS(0), dirs, v.read) // each file has its own error
 	for i, dir := range dirs {
 		if v.byDir[dir] = files[i]; files[i] == nil {
 			continue

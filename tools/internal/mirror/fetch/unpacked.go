@@ -13,12 +13,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/parallel"
 )
 
 // ArchiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
@@ -91,18 +90,13 @@ func Copy(ctx context.Context, stamps []string, m *Mirror, o Options) (*Report, 
 
 // checkUnpacked hashes the packages in their repositories, and returns the rows of the intact ones. The others have failed.
 func checkUnpacked(ctx context.Context, rows []*Row, jobs int) []*Row {
-	var group errgroup.Group
-	group.SetLimit(jobs)
-	for _, row := range rows {
-		group.Go(func() (err error) {
-			p := &row.pkg
-			if p.h1, err = HashUnpacked(ctx, p.pluginDir, p.unpacked); err != nil {
-				row.Status, row.Error = Failed, p.describe(fmt.Errorf("%w.\n%s", err, refetchAdvice+hub.Label("mirror")))
-			}
-			return nil
-		})
-	}
-	_ = group.Wait()
+	parallel.Each(jobs, rows, func(row *Row) {
+		p := &row.pkg
+		var err error
+		if p.h1, err = HashUnpacked(ctx, p.pluginDir, p.unpacked); err != nil {
+			row.Status, row.Error = Failed, p.describe(fmt.Errorf("%w.\n%s", err, refetchAdvice+hub.Label("mirror")))
+		}
+	})
 	return slices.DeleteFunc(slices.Clone(rows), func(row *Row) bool { return row.Error != nil })
 }
 

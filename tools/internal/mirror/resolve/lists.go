@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/parallel"
 )
 
 // response is the download response of a platform.
@@ -100,7 +101,7 @@ func (r *run) remainingResponses(ctx context.Context, release *Release) ([]respo
 			queries = append(queries, &query{platform: platform})
 		}
 	}
-	parallel(queries, func(q *query) {
+	parallel.Each(parallel.All, queries, func(q *query) {
 		if q.Package, q.err = r.locate(ctx, release, q.platform); q.err == nil {
 			_, _, q.err = r.Source.SignedList(ctx, q.Package)
 		}
@@ -138,7 +139,7 @@ func (r *run) fetchLists(ctx context.Context, responses []response) ([]trust.Lis
 	for _, answer := range responses {
 		downloads = append(downloads, &download{response: answer, list: trust.List{Keys: answer.Keys}})
 	}
-	parallel(downloads, func(d *download) { d.list.Sums, d.list.Signature, d.err = r.Source.SignedList(ctx, d.Package) })
+	parallel.Each(parallel.All, downloads, func(d *download) { d.list.Sums, d.list.Signature, d.err = r.Source.SignedList(ctx, d.Package) })
 	var lists []trust.List
 	var err error
 	for _, d := range downloads {

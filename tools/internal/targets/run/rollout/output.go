@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/terminal"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
@@ -35,16 +34,9 @@ func (c Command) output(ctx context.Context, s *scope.Selection) error {
 	c.busy("Reading the outputs")
 	ctx = c.holdSignals(ctx)
 	selected := slices.Concat(s.Layers...)
-	roots := make([]rootOutputs, len(selected))
-	var group errgroup.Group
-	group.SetLimit(c.Jobs)
-	for i, root := range selected {
-		group.Go(func() error {
-			roots[i] = c.readOutputs(ctx, root.Label, launchers[root.Label])
-			return nil
-		})
-	}
-	_ = group.Wait() // failures are in the roots
+	roots := parallel.Map(c.Jobs, selected, func(root summary.Result) rootOutputs { // failures are in the roots
+		return c.readOutputs(ctx, root.Label, launchers[root.Label])
+	})
 	c.idle()
 	if ctx.Err() != nil {
 		return ErrInterrupted

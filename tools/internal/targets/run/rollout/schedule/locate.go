@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
+	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
@@ -22,23 +21,16 @@ var ErrSharedState = errors.New("root modules share a state")
 // reports the cause when it is planned.
 func (r *Rollout) Locate(ctx context.Context) {
 	labels := r.Targets()
-	addresses := make([]stateaddr.Address, len(labels))
-	var group errgroup.Group
-	group.SetLimit(r.Jobs)
-	for i, label := range labels {
-		group.Go(func() error {
-			root := r.selected(label)
-			request := step.Request{Action: step.Locate, AsUpstream: root == nil, Shared: r.Shared}
-			response, _, _ := step.Call(ctx, r.Launchers[label], nil, request)
-			addresses[i] = response.Record.State
-			if root != nil {
-				root.located = response.Record
-				root.State = response.Record.State
-			}
-			return nil
-		})
-	}
-	_ = group.Wait()
+	addresses := parallel.Map(r.Jobs, labels, func(label string) stateaddr.Address {
+		root := r.selected(label)
+		request := step.Request{Action: step.Locate, AsUpstream: root == nil, Shared: r.Shared}
+		response, _, _ := step.Call(ctx, r.Launchers[label], nil, request)
+		if root != nil {
+			root.located = response.Record
+			root.State = response.Record.State
+		}
+		return response.Record.State
+	})
 	r.unselected = map[string]stateaddr.Address{}
 	for i, label := range labels {
 		if r.selected(label) == nil {

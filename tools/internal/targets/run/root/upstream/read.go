@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
@@ -50,13 +50,7 @@ const (
 func Read(ctx context.Context, t *target.Root, after After, known map[string]step.Reading) (Received, error) {
 	r := Received{values: tfcli.Outputs{}, States: map[string]stateaddr.Address{}}
 	roots := slices.DeleteFunc(slices.Clone(t.Upstream), func(u target.Upstream) bool { return u.After && after == SkipAfter })
-	readings := make([]step.Reading, len(roots))
-	errs := make([]error, len(roots))
-	var group sync.WaitGroup
-	for i, u := range roots {
-		group.Go(func() { readings[i], errs[i] = read(ctx, t, u, known) })
-	}
-	group.Wait()
+	readings, errs := parallel.Try(parallel.All, roots, func(u target.Upstream) (step.Reading, error) { return read(ctx, t, u, known) })
 	watched := tfcli.Outputs{}
 	for i, u := range roots {
 		if errs[i] != nil && u.After && after == TryAfter {
