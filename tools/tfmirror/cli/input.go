@@ -114,3 +114,12 @@ func (env *environment) write(name string, data []byte) error {
 	}
 	return nil
 }
+
+// writeResponse is write for a value in JSON.
+func (env *environment) writeResponse(name string, response any) error {
+	var out bytes.Buffer
+	if err := fact.Write(&out, response); err != nil {
+		return fail(codeInput, err)
+	}
+	return env.write(name, out.Bytes())
+}

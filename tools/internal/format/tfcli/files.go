@@ -2,9 +2,8 @@ package tfcli
 
 import (
 	"bytes"
-	"io"
-	"os"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -38,12 +37,4 @@ func IsStateOrPlan(file string) bool {
 	return encryptedPlanHeader.Match(head) || stateHeader.Match(head)
 }
 
-func readHead(file string) []byte {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 64))
-	return head
-}
+func readHead(file string) []byte { return fsutil.LoadHead(file, 64) }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -37,8 +38,7 @@ type Output struct {
 
 // ReadState reads a state file. A missing or invalid one is empty.
 func ReadState(file string) (s State) {
-	text, _ := os.ReadFile(file)
-	_ = json.Unmarshal(text, &s)
+	fsutil.LoadJSON(file, &s)
 	return s
 }
 

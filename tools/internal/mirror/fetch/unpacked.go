@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -105,12 +104,8 @@ func readStamp(stamp string) (p Package, err error) {
 	if stamp, err = filepath.EvalSymlinks(stamp); err != nil {
 		return p, err
 	}
-	text, err := os.ReadFile(stamp)
-	if err != nil {
-		return p, err
-	}
 	var content struct{ SHA256 string }
-	if err := json.Unmarshal(text, &content); err != nil {
+	if err := fsutil.ReadJSON(stamp, &content); err != nil {
 		return p, err
 	}
 	root := filepath.Join(filepath.Dir(stamp), "mirror")

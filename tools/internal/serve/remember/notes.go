@@ -44,13 +44,7 @@ func (n Note) Write(text string) {
 }
 
 func removeExpired(dir string) {
-	if info, err := os.Lstat(dir); err != nil || !info.IsDir() { // a restored cache may have a link to the user's files
-		return
-	}
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > noteLifetime {
-			_ = os.Remove(filepath.Join(dir, entry.Name()))
-		}
+	if info, err := os.Lstat(dir); err == nil && info.IsDir() { // a restored cache may have a link to the user's files
+		fsutil.RemoveOlder(dir, noteLifetime)
 	}
 }

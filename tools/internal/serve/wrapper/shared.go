@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -40,7 +41,8 @@ func sharedDirOf(pid int) string {
 		if owner, err := strconv.Atoi(entry.Name()); err == nil && hasEnded(owner) {
 			_ = os.RemoveAll(filepath.Join(parent, entry.Name()))
 		} else {
-			removeOldFiles(filepath.Join(parent, entry.Name()))
+			// Some processes do not end, such as a shell or the first process of a container. Each change of their environment adds a schema.
+			fsutil.RemoveOlder(filepath.Join(parent, entry.Name()), time.Hour)
 		}
 	}
 	dir := filepath.Join(parent, strconv.Itoa(pid))
@@ -48,17 +50,6 @@ func sharedDirOf(pid int) string {
 		return ""
 	}
 	return dir
-}
-
-// removeOldFiles limits the directory of a process that does not end, such as a shell or the first process of a container. Each
-// change of its environment adds a schema.
-func removeOldFiles(dir string) {
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > time.Hour {
-			_ = os.Remove(filepath.Join(dir, entry.Name()))
-		}
-	}
 }
 
 func hasEnded(pid int) bool {

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // Size returns the bytes in and below a directory, as far as it can be read.
@@ -25,4 +26,14 @@ func LinkDir(dir, link string) error {
 		return err
 	}
 	return os.Symlink(dir, link)
+}
+
+// RemoveOlder removes the files of a directory that have not changed for some time, as far as it can.
+func RemoveOlder(dir string, age time.Duration) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > age {
+			_ = os.Remove(filepath.Join(dir, entry.Name()))
+		}
+	}
 }

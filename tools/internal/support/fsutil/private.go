@@ -2,6 +2,7 @@ package fsutil
 
 import (
 	"encoding/json"
+	"io"
 	"io/fs"
 	"os"
 	"sync"
@@ -11,6 +12,17 @@ import (
 func Load(path string) string {
 	text, _ := os.ReadFile(path)
 	return string(text)
+}
+
+// LoadHead is Load for at most the first bytes of a file.
+func LoadHead(path string, limit int64) []byte {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, limit))
+	return head
 }
 
 // Save replaces a private file, unless it has this text.
@@ -23,8 +35,17 @@ func save(path, text string, mode fs.FileMode) error {
 	return Write(path, []byte(text), mode)
 }
 
+// ReadJSON reads a file into a value.
+func ReadJSON(path string, value any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, value)
+}
+
 // LoadJSON reports whether it could read a file into a value.
-func LoadJSON(path string, value any) bool { return json.Unmarshal([]byte(Load(path)), value) == nil }
+func LoadJSON(path string, value any) bool { return ReadJSON(path, value) == nil }
 
 // SaveJSON is Save for the JSON of a value.
 func SaveJSON(path string, value any) error { return saveJSON(path, value, 0o600) }

@@ -94,6 +94,15 @@ func CopyFile(from, to string, mode fs.FileMode) error {
 	return Replace(to, in, mode)
 }
 
+// CopyWithMode is CopyFile with the mode of from.
+func CopyWithMode(from, to string) error {
+	info, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	return CopyFile(from, to, info.Mode())
+}
+
 // Replace writes a file atomically, and creates its directory. It replaces a link rather than writing through it.
 func Replace(path string, content io.Reader, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

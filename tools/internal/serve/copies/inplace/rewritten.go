@@ -42,11 +42,7 @@ func (c Copy) FindSetAside(files, rewritten Files, aside string) map[string]stri
 // PutBack copies the result of FindSetAside into the copy.
 func (c Copy) PutBack(found map[string]string) error {
 	for name, file := range found {
-		info, err := os.Stat(file)
-		if err != nil {
-			return err
-		}
-		if err := fsutil.CopyFile(file, c.path(name), info.Mode()); err != nil {
+		if err := fsutil.CopyWithMode(file, c.path(name)); err != nil {
 			return err
 		}
 	}

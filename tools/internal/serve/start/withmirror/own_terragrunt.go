@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -110,11 +109,6 @@ func (s terragruntSearch) withCallersLast() []string {
 // namesShortCommands reports whether a program is a script that has the directory of the short commands in its text.
 func namesShortCommands(program string) bool {
 	const maxScriptSize = 64 << 10
-	file, err := os.Open(program)
-	if err != nil {
-		return false // a binary need not be readable
-	}
-	defer file.Close()
-	text, _ := io.ReadAll(io.LimitReader(file, maxScriptSize))
+	text := fsutil.LoadHead(program, maxScriptSize) // a binary need not be readable
 	return bytes.HasPrefix(text, []byte("#!")) && bytes.Contains(text, []byte(shortcommand.Dir))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -61,13 +62,7 @@ func list(items []string) string {
 	return "\n" + strings.Join(items, "\n    ,\n") + "\n  "
 }
 
-func compact(value any) string {
-	var text strings.Builder
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // it has only strings
-	return strings.TrimSuffix(text.String(), "\n")
-}
+func compact(value any) string { return string(fact.Encode(value)) }
 
 // Recover reads a file whose conflict was resolved by deleting the markers, so that it has the lines of both sides. Of two entries with one
 // label, the second is Theirs. It fails for a file that is cut off, or has a line that no version of Format writes.

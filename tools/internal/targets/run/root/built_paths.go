@@ -3,12 +3,12 @@ package root
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/targets/run/root/session"
 )
 
@@ -55,7 +55,7 @@ func passesBazelLink(checkout, name string) bool {
 	dir := checkout
 	for _, element := range elements {
 		dir = filepath.Join(dir, element)
-		if destination, _ := os.Readlink(dir); strings.Contains(filepath.ToSlash(destination), "/execroot/") {
+		if bazel.IsConvenienceLink(dir) {
 			return true
 		}
 	}

@@ -159,12 +159,7 @@ func isTracked(ctx context.Context, t *target.Root, file string) bool {
 	if tree := t.Store.Staged(target.MainRepository); fsutil.IsWithin(tree, file) {
 		file = filepath.Join(t.Checkout, fsutil.Relative(tree, file))
 	}
-	repo, name, _ := git.Find(file)
-	if repo == nil {
-		return false
-	}
-	_, err := repo.WorkTree(repo.Dir).Run(ctx, "ls-files", "--error-unmatch", "--", ":(literal)"+name)
-	return err == nil
+	return git.IsTracked(ctx, file)
 }
 
 // pathsOf returns where built files are: in the runfiles, and in the staged tree.

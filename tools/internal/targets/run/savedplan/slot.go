@@ -121,7 +121,7 @@ func (s Slot) Save(plan Saved) error {
 	if err := s.remove(planSuffix, destroySuffix, writtenSuffix); err != nil || plan.File == "" {
 		return err
 	}
-	return copyPlan(plan.File, s.path(plan.Destroys))
+	return fsutil.CopyWithMode(plan.File, s.path(plan.Destroys)) // the mode is part of the digest
 }
 
 // CopyTo makes File a copy that no other run can replace.
@@ -129,20 +129,11 @@ func (s *Saved) CopyTo(file string) error {
 	if s.File == "" {
 		return nil
 	}
-	if err := copyPlan(s.File, file); err != nil {
+	if err := fsutil.CopyWithMode(s.File, file); err != nil {
 		return err
 	}
 	s.File = file
 	return nil
-}
-
-// copyPlan keeps the mode, which is part of the digest.
-func copyPlan(from, to string) error {
-	info, err := os.Stat(from)
-	if err != nil {
-		return err
-	}
-	return fsutil.CopyFile(from, to, info.Mode())
 }
 
 // Claim returns a function that clears the slot, unless another run has saved a plan since.

@@ -12,8 +12,10 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/textfile"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
@@ -70,7 +72,7 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	for _, name := range untracked {
 		if file := path.Join(d.top, name); filekind.IsFinderFile(path.Base(file)) {
 			d.stray = append(d.stray, file)
-		} else if !isByproduct(file) {
+		} else if !bazel.IsConvenienceLink(file) {
 			d.status[file] = added
 		}
 	}
@@ -123,12 +125,6 @@ var definitionFiles = []string{
 	"*BUILD", "*.bazel", "*.bazel.lock", "*.bzl", "*.tf", "*.tofu", "*.tfvars", "*.tfbackend", "*.hcl", "*.tfversions",
 }
 
-// isByproduct reports whether an untracked file is a convenience symlink of Bazel.
-func isByproduct(file string) bool {
-	target, _ := os.Readlink(file)
-	return strings.Contains(filepath.ToSlash(target), "/execroot/")
-}
-
 func (d *diff) addLink(file string) {
 	if target, err := os.Readlink(file); err == nil {
 		if !filepath.IsAbs(target) {
@@ -152,7 +148,7 @@ func (d *diff) before(ctx context.Context, file string) string {
 		d.unread = fmt.Errorf("cannot read %s at %s: %w\nA partial clone needs access to its remote; "+
 			"otherwise clone without --filter", name, d.base.Name, err)
 	}
-	return strings.TrimPrefix(string(text), byteOrderMark)
+	return strings.TrimPrefix(string(text), textfile.BOM)
 }
 
 // within returns a changed file at or below one of the paths, following symbolic links. It is empty if there is none.
@@ -196,12 +192,7 @@ func below(sorted []string, dir string) []string {
 	return sorted[start:end]
 }
 
-const byteOrderMark = "\ufeff"
-
-func readText(file string) string {
-	text, _ := os.ReadFile(file)
-	return strings.TrimPrefix(string(text), byteOrderMark)
-}
+func readText(file string) string { return strings.TrimPrefix(fsutil.Load(file), textfile.BOM) }
 
 func isFile(name string) bool {
 	info, err := os.Stat(name)

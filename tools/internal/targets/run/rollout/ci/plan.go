@@ -2,7 +2,6 @@ package ci
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -123,11 +122,7 @@ func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) 
 	if err != nil {
 		return p, err
 	}
-	text, err := os.ReadFile(filepath.Join(s.Out, summary.JSONFile))
-	if err != nil {
-		return p, err
-	}
-	err = json.Unmarshal(text, &p.Summary)
+	err = fsutil.ReadJSON(filepath.Join(s.Out, summary.JSONFile), &p.Summary)
 	return p, err
 }
 

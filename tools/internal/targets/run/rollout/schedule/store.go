@@ -3,7 +3,6 @@ package schedule
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -94,10 +93,7 @@ func (root *Root) checksum() string {
 // Open reads the manifest of a directory that Save has written.
 func Open(dir string) (*Saved, error) {
 	s := &Saved{dir: dir}
-	text, err := os.ReadFile(filepath.Join(dir, manifestFile))
-	if err == nil {
-		err = json.Unmarshal(text, s)
-	}
+	err := fsutil.ReadJSON(filepath.Join(dir, manifestFile), s)
 	if err == nil && (s.Schema < 1 || s.Schema > schema || s.Roots == nil) {
 		err = fmt.Errorf("%s has an unknown format", manifestFile)
 	}

@@ -7,13 +7,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/config/fileref"
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -34,7 +34,7 @@ func walkSources(top string, visit func(name string, info fs.FileInfo) error) er
 }
 
 func isSource(file string) bool {
-	if filekind.IsToolFile(filepath.Base(file)) || isBazelLink(file) {
+	if filekind.IsToolFile(filepath.Base(file)) || bazel.IsConvenienceLink(file) {
 		return false
 	}
 	f, err := os.Open(file)
@@ -42,12 +42,6 @@ func isSource(file string) bool {
 		f.Close()
 	}
 	return !errors.Is(err, fs.ErrPermission)
-}
-
-// isBazelLink reports whether a file is a convenience symlink, whatever --symlink_prefix is.
-func isBazelLink(file string) bool {
-	destination, _ := os.Readlink(file)
-	return strings.Contains(filepath.ToSlash(destination), "/execroot/")
 }
 
 // IsResult reports whether a file is a state or a plan, by its name or its content.

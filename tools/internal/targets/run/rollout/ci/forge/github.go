@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
 )
@@ -50,11 +51,7 @@ type event struct {
 }
 
 func (g gitHub) event() (e event, err error) {
-	text, err := os.ReadFile(g.env.Get("GITHUB_EVENT_PATH"))
-	if err == nil {
-		err = json.Unmarshal(text, &e)
-	}
-	if err != nil {
+	if err := fsutil.ReadJSON(g.env.Get("GITHUB_EVENT_PATH"), &e); err != nil {
 		return e, fmt.Errorf("cannot read GITHUB_EVENT_PATH: %w", err)
 	}
 	return e, nil
