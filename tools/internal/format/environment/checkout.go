@@ -1,7 +1,6 @@
 package environment
 
 import (
-	"os"
 	"path/filepath"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
@@ -23,12 +22,11 @@ func (c Checkout) BuildFile(dir string) *rule.File {
 // List is a Lister.
 func (c Checkout) List(dir string) (files, dirs []string) {
 	dir = filepath.Join(string(c), dir)
-	entries, _ := os.ReadDir(dir) // a pattern may name a directory that does not exist
-	for _, entry := range entries {
-		if fsutil.IsRegular(filepath.Join(dir, entry.Name())) {
-			files = append(files, entry.Name())
+	for _, name := range fsutil.Names(dir) { // a pattern may name a directory that does not exist
+		if fsutil.IsRegular(filepath.Join(dir, name)) {
+			files = append(files, name)
 		} else {
-			dirs = append(dirs, entry.Name())
+			dirs = append(dirs, name)
 		}
 	}
 	return files, dirs

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
 
@@ -113,9 +112,8 @@ func (g gathered) isLeftBehind(dir string) bool {
 
 // hasConfiguration looks at the disk, because the tree lacks excluded files.
 func (co checkout) hasConfiguration(dir string) bool {
-	entries, _ := os.ReadDir(co.abs(dir)) // Git leaves ignored files behind
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return filekind.IsConfiguration(e.Name(), provider.OpenTofu) || filekind.IsUnitFile(e.Name()) || e.Name() == filekind.StackFile
+	return slices.ContainsFunc(fsutil.Names(co.abs(dir)), func(name string) bool { // Git leaves ignored files behind
+		return filekind.IsConfiguration(name, provider.OpenTofu) || filekind.IsUnitFile(name) || name == filekind.StackFile
 	})
 }
 

@@ -2,12 +2,12 @@ package wrapper
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/serve/copies/tgcache"
 	"rules_tf_mirror/tools/internal/serve/inuse"
 	"rules_tf_mirror/tools/internal/serve/packages/store"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // holdFiles keeps other commands from replacing what an apply or a test reads: the unit's source, the modules, and the programs in Bazel's
@@ -19,9 +19,8 @@ func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
 	programs := []string{c.Program}
 	for _, entry := range dir.lock.Entries {
 		version := filepath.Join(dir.providersDir(), entry.Provider.String(), entry.Version.String())
-		platforms, _ := os.ReadDir(version) // the tool reports a missing provider
-		for _, platform := range platforms {
-			programs = append(programs, filepath.Join(version, platform.Name()))
+		for _, platform := range fsutil.Names(version) { // the tool reports a missing provider
+			programs = append(programs, filepath.Join(version, platform))
 		}
 	}
 	guards := []inuse.Guard{tgcache.Guard(dir.Copy), dir.locked.Guard(c.environ.Get("TF_DATA_DIR"))}

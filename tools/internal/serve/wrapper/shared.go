@@ -36,13 +36,12 @@ func sharedDirOf(pid int) string {
 	if err != nil {
 		return ""
 	}
-	entries, _ := os.ReadDir(parent)
-	for _, entry := range entries {
-		if owner, err := strconv.Atoi(entry.Name()); err == nil && hasEnded(owner) {
-			_ = os.RemoveAll(filepath.Join(parent, entry.Name()))
+	for _, name := range fsutil.Names(parent) {
+		if owner, err := strconv.Atoi(name); err == nil && hasEnded(owner) {
+			_ = os.RemoveAll(filepath.Join(parent, name))
 		} else {
 			// Some processes do not end, such as a shell or the first process of a container. Each change of their environment adds a schema.
-			fsutil.RemoveOlder(filepath.Join(parent, entry.Name()), time.Hour)
+			fsutil.RemoveOlder(filepath.Join(parent, name), time.Hour)
 		}
 	}
 	dir := filepath.Join(parent, strconv.Itoa(pid))

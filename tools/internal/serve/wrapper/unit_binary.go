@@ -105,8 +105,7 @@ func configFileOf(c command, dir string) string {
 
 // ignoresFiles reports whether a directory has configuration that only OpenTofu would load.
 func ignoresFiles(tool provider.Tool, dir string) bool {
-	entries, _ := os.ReadDir(dir)
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return filekind.IsConfiguration(e.Name(), provider.OpenTofu) && !filekind.IsConfiguration(e.Name(), tool)
+	return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
+		return filekind.IsConfiguration(name, provider.OpenTofu) && !filekind.IsConfiguration(name, tool)
 	})
 }

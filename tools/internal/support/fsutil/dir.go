@@ -16,6 +16,15 @@ func Size(dir string) (size int64) {
 	return size
 }
 
+// Names returns the sorted names in a directory, as far as it can be read. A missing directory has none.
+func Names(dir string) (names []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		names = append(names, entry.Name())
+	}
+	return names
+}
+
 // LinkDir makes a symbolic link to a directory. It replaces another link, and fails if there is a copy in its place.
 func LinkDir(dir, link string) error {
 	if old, _ := os.Readlink(link); old == dir {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Submodules returns the absolute directories of the submodules of the checkout that contains dir, including nested and absent ones.
@@ -46,8 +48,7 @@ var ErrAbsentSubmodule = errors.New("its Git submodule is not checked out. Run `
 
 // declaredBelow returns the directories that the .gitmodules of dir names, and those that they name in turn.
 func declaredBelow(dir string) (all []string) {
-	text, _ := os.ReadFile(filepath.Join(dir, ".gitmodules")) // most directories have none
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(fsutil.Load(filepath.Join(dir, ".gitmodules"))) { // most directories have none
 		key, value, _ := strings.Cut(line, "=")
 		if !strings.EqualFold(strings.TrimSpace(key), "path") {
 			continue

@@ -45,9 +45,8 @@ func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish fun
 }
 
 func entriesOf(dir string) (files []string) {
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		files = append(files, filepath.Join(dir, entry.Name()))
+	for _, name := range fsutil.Names(dir) {
+		files = append(files, filepath.Join(dir, name))
 	}
 	return files
 }

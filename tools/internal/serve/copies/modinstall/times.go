@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // The Stat and Data of a stamp differ between checkouts. In a file, they would fail the second job's apply for a root that hashes every
@@ -44,12 +45,11 @@ func (d *directory) writeTimes() map[string]moduleStamp {
 		stamps[key] = s
 	}
 	dir := filepath.Join(d.path, timesDir)
-	entries, _ := os.ReadDir(dir)
-	for _, e := range entries {
-		if !names[e.Name()] {
-			_ = os.Remove(filepath.Join(dir, e.Name()))
+	for _, name := range fsutil.Names(dir) {
+		if !names[name] {
+			_ = os.Remove(filepath.Join(dir, name))
 		}
-		delete(names, e.Name())
+		delete(names, name)
 	}
 	for name := range names {
 		_ = os.MkdirAll(filepath.Join(dir, name), 0o755)

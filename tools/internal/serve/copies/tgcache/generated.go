@@ -70,8 +70,8 @@ func (t template) hasStray(unit string) bool {
 	if !fsutil.IsWithin(t.Dir, unit) || slices.ContainsFunc(t.stack.Units, func(u terragrunt.StackUnit) bool { return u.Dir == unit }) {
 		return false
 	}
-	entries, _ := os.ReadDir(filepath.Join(t.files, t.Subdir, fsutil.Relative(t.Dir, unit))) // most templates have no such directory
-	return !t.isServed() || !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return filekind.IsUnitFile(e.Name()) })
+	names := fsutil.Names(filepath.Join(t.files, t.Subdir, fsutil.Relative(t.Dir, unit))) // most templates have no such directory
+	return !t.isServed() || !slices.ContainsFunc(names, filekind.IsUnitFile)
 }
 
 // differences returns the files of a template that its generated directory lacks or has changed, and any further configuration there.
@@ -84,9 +84,7 @@ func (c Cache) differences(t template) (names []string) {
 		}
 		return nil
 	})
-	entries, _ := os.ReadDir(t.Dir)
-	for _, entry := range entries {
-		name := entry.Name()
+	for _, name := range fsutil.Names(t.Dir) {
 		isRead := filekind.IsConfiguration(name, c.Tool) || filekind.IsAutoLoaded(name) || filekind.IsUnitFile(name)
 		_, err := fs.Stat(locked, name)
 		if isRead && err != nil && !strings.Contains(fsutil.Load(filepath.Join(t.Dir, name)), terragrunt.Signature) {

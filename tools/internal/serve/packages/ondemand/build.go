@@ -101,9 +101,8 @@ func (f *Fetcher) IsBusy(ctx context.Context) bool {
 func closedDescriptors() []*os.File {
 	const stderr = 2
 	highest := stderr
-	entries, _ := os.ReadDir("/dev/fd") // on Windows, a child inherits only what it is given
-	for _, entry := range entries {
-		if fd, err := strconv.Atoi(entry.Name()); err == nil {
+	for _, name := range fsutil.Names("/dev/fd") { // on Windows, a child inherits only what it is given
+		if fd, err := strconv.Atoi(name); err == nil {
 			highest = max(highest, fd)
 		}
 	}

@@ -2,7 +2,6 @@ package withmirror
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -55,11 +54,10 @@ func settingsIn(dir string) (settings wrapper.Settings, found bool) {
 	if !onpath.IsOurs(dir) {
 		return settings, false
 	}
-	entries, _ := os.ReadDir(dir) // if the cache is gone, its flags stay, with a warning
-	for _, entry := range entries {
+	for _, name := range fsutil.Names(dir) { // if the cache is gone, its flags stay, with a warning
 		var file struct{ Wrapper *wrapper.Settings }
-		if strings.HasSuffix(entry.Name(), params.Suffix) {
-			fsutil.LoadJSON(filepath.Join(dir, entry.Name()), &file) // in another format, it still reads the members that fit
+		if strings.HasSuffix(name, params.Suffix) {
+			fsutil.LoadJSON(filepath.Join(dir, name), &file) // in another format, it still reads the members that fit
 		}
 		if file.Wrapper != nil {
 			return *file.Wrapper, true

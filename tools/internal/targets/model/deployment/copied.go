@@ -40,7 +40,7 @@ func (e *Evaluator) StateFiles(all []*Evaluated) (files []StateFile) {
 			continue
 		}
 		backend := root.State.Backend().In(filepath.Join(e.checkout, bazellabel.Package(root.Label)))
-		for _, workspace := range namesIn(backend.Config.Text("workspace_dir")) { // the user may select any
+		for _, workspace := range fsutil.Names(backend.Config.Text("workspace_dir")) { // the user may select any
 			files = append(files, StateFile{root.Label, fsutil.Relative(e.checkout, backend.StateFile(workspace))})
 		}
 	}

@@ -3,7 +3,6 @@ package deployment
 import (
 	"cmp"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -85,13 +84,13 @@ func (e *Evaluator) EvaluateAll(deployments []Deployment) (all []*Evaluated) {
 			continue
 		}
 		e.modules[d.Module] = nil
-		if dir := e.file(d.Module); slices.ContainsFunc(namesIn(dir), isConfiguration) {
+		if dir := e.file(d.Module); slices.ContainsFunc(fsutil.Names(dir), isConfiguration) {
 			dirs = append(dirs, d.Module)
 			jobs = append(jobs, config.Job{Dir: dir, Options: config.Options{Tool: e.tool, Base: e.source, Install: config.InstallNothing}})
 		}
 	}
 	for i, read := range config.ReadAll(jobs) {
-		e.SetModule(dirs[i], read.Deployment, namesIn(jobs[i].Dir))
+		e.SetModule(dirs[i], read.Deployment, fsutil.Names(jobs[i].Dir))
 	}
 	for _, d := range deployments {
 		all = append(all, e.Evaluate(d))
@@ -193,13 +192,4 @@ func (e *Evaluator) flagValues(d Deployment, flag tfcli.Flag) map[string]cty.Val
 		return map[string]cty.Value{name: cty.StringVal(value)}
 	}
 	return e.read(fsutil.Absolute(e.file(d.Module), filepath.FromSlash(flag.Value)))
-}
-
-// namesIn lists a directory, which need not exist.
-func namesIn(dir string) (names []string) {
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		names = append(names, entry.Name())
-	}
-	return names
 }

@@ -126,8 +126,7 @@ func (s *session) writeDocs(ctx context.Context) (int, error) {
 
 // isModule reports whether a folder has a configuration.
 func isModule(dir string) bool {
-	entries, _ := os.ReadDir(dir)
-	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		return strings.HasSuffix(entry.Name(), ".tf") || strings.HasSuffix(entry.Name(), ".tf.json")
+	return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
+		return strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tf.json")
 	})
 }

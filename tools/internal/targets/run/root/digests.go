@@ -3,7 +3,6 @@ package root
 import (
 	"context"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,14 +29,13 @@ func configurationDigest(s *session.Session, planned savedplan.Local, ephemeral 
 	included := includedPaths(t, planned)
 	contents := map[string]string{}
 	for _, record := range append([]config.ModuleEntry{{Dir: "."}}, s.Config.Records...) {
-		entries, _ := os.ReadDir(filepath.Join(s.Dir.Path(), record.Dir))
-		for _, entry := range entries {
-			name := filepath.Join(record.Dir, entry.Name())
+		for _, entry := range fsutil.Names(filepath.Join(s.Dir.Path(), record.Dir)) {
+			name := filepath.Join(record.Dir, entry)
 			switch file := filepath.Join(s.Dir.Path(), name); {
 			case included[file]:
 			case filekind.IsAutoLoaded(name) && len(ephemeral) > 0:
 				addValues(contents, name, ephemeral.VariableFile(file))
-			case filekind.IsConfiguration(entry.Name(), t.Tool), filekind.IsAutoLoaded(name), name == stage.LockFile:
+			case filekind.IsConfiguration(entry, t.Tool), filekind.IsAutoLoaded(name), name == stage.LockFile:
 				contents[name] = digest.File(file)
 			}
 		}

@@ -93,11 +93,7 @@ func (r *Revision) Has(name string) bool {
 
 // list returns the files of a directory whose names match, in the revision and in the working tree.
 func (r *Revision) list(dir string, matches func(base string) bool) (files []string) {
-	names := slices.Clone(r.byDir[dir])
-	entries, _ := os.ReadDir(r.abs(dir)) // it may be gone
-	for _, entry := range entries {
-		names = append(names, entry.Name())
-	}
+	names := slices.Concat(r.byDir[dir], fsutil.Names(r.abs(dir))) // it may be gone
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if matches(name) {

@@ -1,7 +1,6 @@
 package changed
 
 import (
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -75,12 +74,11 @@ func (c *Change) withinModules(paths, dirs []string) string {
 
 // mentions reports whether the configuration in a directory has a text outside comment lines.
 func (c *Change) mentions(dir, text string) bool {
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		if !filekind.IsConfiguration(entry.Name(), c.options.Tool) {
+	for _, name := range fsutil.Names(dir) {
+		if !filekind.IsConfiguration(name, c.options.Tool) {
 			continue
 		}
-		for line := range strings.Lines(readText(path.Join(dir, entry.Name()))) {
+		for line := range strings.Lines(readText(path.Join(dir, name))) {
 			code := strings.TrimSpace(line)
 			if strings.Contains(code, text) && !strings.HasPrefix(code, "#") && !strings.HasPrefix(code, "//") {
 				return true
@@ -116,8 +114,7 @@ func (c *Change) isAutoLoaded(file string) bool {
 	if !filekind.IsAutoLoaded(path.Base(file)) {
 		return false
 	}
-	entries, _ := os.ReadDir(path.Dir(file))
-	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
-		return filekind.IsConfiguration(entry.Name(), c.options.Tool) || filekind.IsTest(entry.Name(), c.options.Tool)
+	return slices.ContainsFunc(fsutil.Names(path.Dir(file)), func(name string) bool {
+		return filekind.IsConfiguration(name, c.options.Tool) || filekind.IsTest(name, c.options.Tool)
 	})
 }

@@ -3,7 +3,6 @@ package runner
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -117,10 +116,9 @@ var ErrVariables = errors.New("invalid variables")
 // instead, and exits with 0.
 func CheckVariables(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) error {
 	files := slices.Clone(t.VarPaths)
-	entries, _ := os.ReadDir(dir.Path())
-	for _, entry := range entries {
-		if filekind.IsAutoLoaded(entry.Name()) {
-			files = append(files, filepath.Join(dir.Path(), entry.Name()))
+	for _, name := range fsutil.Names(dir.Path()) {
+		if filekind.IsAutoLoaded(name) {
+			files = append(files, filepath.Join(dir.Path(), name))
 		}
 	}
 	for _, f := range line.Only("var-file") {

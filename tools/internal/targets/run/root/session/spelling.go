@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -53,9 +52,8 @@ func (s *Session) checkSpelling(ctx context.Context) error {
 func (s *Session) usesWorkingDir() bool {
 	for _, record := range append([]config.ModuleEntry{{Dir: "."}}, s.Config.Records...) {
 		dir := filepath.Join(s.Dir.Path(), record.Dir)
-		entries, _ := os.ReadDir(dir)
-		for _, entry := range entries {
-			if filekind.IsConfiguration(entry.Name(), s.Target.Tool) && usesWorkingDir.MatchString(fsutil.Load(filepath.Join(dir, entry.Name()))) {
+		for _, name := range fsutil.Names(dir) {
+			if filekind.IsConfiguration(name, s.Target.Tool) && usesWorkingDir.MatchString(fsutil.Load(filepath.Join(dir, name))) {
 				return true
 			}
 		}

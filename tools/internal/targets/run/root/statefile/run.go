@@ -128,9 +128,8 @@ func linkSurroundings(checkout, original, copied string) {
 	for original != checkout && fsutil.IsWithin(checkout, original) {
 		original = filepath.Dir(original)
 		copied = filepath.Dir(copied)
-		entries, _ := os.ReadDir(original)
-		for _, entry := range entries {
-			_ = os.Symlink(filepath.Join(original, entry.Name()), filepath.Join(copied, entry.Name())) // one is the way to the copy
+		for _, name := range fsutil.Names(original) {
+			_ = os.Symlink(filepath.Join(original, name), filepath.Join(copied, name)) // one is the way to the copy
 		}
 	}
 }

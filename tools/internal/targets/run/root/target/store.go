@@ -137,9 +137,8 @@ func (s Store) Built() string { return s.Path("built") }
 
 // Others returns the stores of the other targets that have run in this checkout.
 func (s Store) Others() (others []Store) {
-	entries, _ := os.ReadDir(s.top)
-	for _, entry := range entries {
-		if other := storeIn(s.top, entry.Name()); other.own != s.own && !strings.Contains(entry.Name(), retiredMark) {
+	for _, name := range fsutil.Names(s.top) {
+		if other := storeIn(s.top, name); other.own != s.own && !strings.Contains(name, retiredMark) {
 			others = append(others, other)
 		}
 	}

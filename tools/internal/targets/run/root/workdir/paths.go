@@ -47,10 +47,9 @@ func (d staged) CheckPaths(paths []fileref.Path) error {
 
 // generatedFile returns a file of the launcher that an expression would read.
 func (d staged) generatedFile(p fileref.Path) string {
-	entries, _ := os.ReadDir(d.Path())
-	for _, entry := range entries {
-		if isGenerated(entry.Name()) && Reads(d, p, filepath.Join(d.Path(), entry.Name())) {
-			return entry.Name() + ", which only the staged tree has"
+	for _, name := range fsutil.Names(d.Path()) {
+		if isGenerated(name) && Reads(d, p, filepath.Join(d.Path(), name)) {
+			return name + ", which only the staged tree has"
 		}
 	}
 	return ""
