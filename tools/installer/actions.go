@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/shell"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // actionFiles are the composite GitHub actions. They find their workspace by their own path, so it may be a subdirectory.
@@ -40,10 +41,7 @@ helper_is_hosted=%t
 
 // actionOutputs returns the files of the actions. Only settings.sh differs between workspaces.
 func actionOutputs(names actionNames, d distribution) ([]output, error) {
-	var checksums []string
-	for _, h := range d.helpers {
-		checksums = append(checksums, h.sha256())
-	}
+	checksums := xslices.Map(d.helpers, helper.sha256)
 	settings := fmt.Appendf(nil, actionSettings,
 		shell.Quote(names.rules), shell.Quote(names.hub), shell.Quote(names.lockTarget),
 		shell.Word(strings.Join(checksums, " ")), d.url != "")

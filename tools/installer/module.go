@@ -12,6 +12,7 @@ import (
 	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const moduleName = "rules_tf_mirror"
@@ -33,9 +34,7 @@ func readModule(dir string) (module, error) {
 			if !filepath.IsLocal(name) || !fsutil.IsRegular(filepath.Join(dir, name)) {
 				return nil, fmt.Errorf("%s includes %q, which is not a file of the workspace", file.name, name)
 			}
-			if !slices.Contains(names, name) {
-				names = append(names, name)
-			}
+			names = xslices.AppendNew(names, name)
 		}
 	}
 	if slices.ContainsFunc(m.calls("module"), func(c call) bool { return c.AttrString("name") == moduleName }) {
@@ -216,10 +215,7 @@ func (m module) setHelpers(helpers []helper, digest, url string) {
 	if len(tags()) == 0 {
 		m.addTag("tfmirror", "tfmirror", "cached()")
 	}
-	var platforms []string
-	for _, h := range helpers {
-		platforms = append(platforms, h.platform)
-	}
+	platforms := xslices.Map(helpers, func(h helper) string { return h.platform })
 	tag := tags()[0]
 	isChanged := tag.rewrite(func(r *build.Rule) {
 		r.SetAttr("go", quoted(helpers[0].goVersion))

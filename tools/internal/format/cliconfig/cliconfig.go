@@ -10,12 +10,12 @@ package cliconfig
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/once"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Config is what the files and variables of one tool say together.
@@ -75,9 +75,7 @@ func (c *Config) failInstallation(at, format string, args ...any) {
 
 // addError adds an error. In JSON there are no lines, so two can be the same.
 func (c *Config) addError(p Problem) {
-	if !slices.Contains(c.Errors, p) {
-		c.Errors = append(c.Errors, p)
-	}
+	c.Errors = xslices.AppendNew(c.Errors, p)
 }
 
 func (c *Config) warn(format string, args ...any) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Environment is one deployment of a root module.
@@ -48,9 +49,7 @@ func (d *Directive) Expand(root string, list Lister) (all []Environment) {
 		names = x.discover()
 	}
 	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		all = append(all, x.environment(name))
-	}
+	all = xslices.Map(slices.Compact(names), x.environment)
 	if len(d.Names) > 0 {
 		return all
 	}
@@ -136,10 +135,7 @@ func (x expansion) environment(name string) Environment {
 	var defects []string
 	for i, p := range x.patterns() {
 		pattern := x.locate(p, name)
-		var files []string
-		for _, m := range glob(x.list, ".", pattern) {
-			files = append(files, m.file)
-		}
+		files := xslices.Map(glob(x.list, ".", pattern), func(m match) string { return m.file })
 		isBackend := i >= len(x.VarFiles)
 		if isBackend {
 			e.BackendFiles = addFiles(e.BackendFiles, files, p)

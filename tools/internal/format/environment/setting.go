@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Attributes of a root that a directive sets.
@@ -116,10 +118,7 @@ func (e *Environment) Set(s Setting) {
 
 // String returns the setting in the syntax of a directive.
 func (s Setting) String() string {
-	var words []string
-	for _, value := range s.Values {
-		words = append(words, s.prefix()+Quote(value))
-	}
+	words := xslices.Map(s.Values, func(value string) string { return s.prefix() + Quote(value) })
 	return strings.Join(words, " ")
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Fault is what is wrong at one place.
@@ -29,10 +30,7 @@ type Faults []Fault
 
 // Messages returns one for each fault.
 func (all Faults) Messages() (messages []string) {
-	for _, f := range all {
-		messages = append(messages, f.String())
-	}
-	return messages
+	return xslices.Map(all, Fault.String)
 }
 
 // Gist returns a text that is equal for directories with the same faults in their own lines. A fault of a whole file keeps the file's name.

@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // File has the records of one file, by their directories relative to that file. The key of the directory's own record is ".".
@@ -104,10 +105,7 @@ func (w writer) attributes(b Block, ref, id string) {
 }
 
 func (w writer) sites(name string, sites []string) {
-	var quoted []string
-	for _, site := range sites {
-		quoted = append(quoted, quote(site))
-	}
+	quoted := xslices.Map(sites, quote)
 	if len(quoted) > 0 {
 		fmt.Fprintf(w, "\n%s%s = [%s]\n", w.indent, name, strings.Join(quoted, ", "))
 	}

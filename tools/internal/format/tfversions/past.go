@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Deleted is a record that HEAD has in a file which the working tree lacks.
@@ -86,8 +87,6 @@ func (c Checkout) holdersOf(dir string) []string {
 	for ; dir != path.Dir(dir); dir = path.Dir(dir) {
 		holders = append(holders, path.Dir(dir))
 	}
-	if !slices.Contains(holders, c.Top) {
-		holders = append(holders, c.Top)
-	}
+	holders = xslices.AppendNew(holders, c.Top)
 	return slices.DeleteFunc(holders, func(holder string) bool { return !filepath.IsLocal(holder) }) // Git refuses such a path
 }

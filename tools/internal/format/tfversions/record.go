@@ -19,6 +19,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // FileName is the base name of every versions file.
@@ -166,12 +167,7 @@ func (all Blocks) Of(source string) Blocks {
 
 // Where returns the blocks for which a function is true.
 func (all Blocks) Where(is func(Block) bool) (found Blocks) {
-	for _, b := range all {
-		if is(b) {
-			found = append(found, b)
-		}
-	}
-	return found
+	return xslices.Filter(all, is)
 }
 
 // IsCurrent reports whether the mirror has to have the block's package.
@@ -201,10 +197,7 @@ func (all Blocks) Find(source, site string, allows func(version string) bool) Bl
 
 // Versions returns the version of each block.
 func (all Blocks) Versions() (versions []string) {
-	for _, b := range all {
-		versions = append(versions, b.Version)
-	}
-	return versions
+	return xslices.Map(all, func(b Block) string { return b.Version })
 }
 
 // Normal returns the blocks as they are stored: sorted, once for each version, and with calls only where they tell versions apart.

@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/once"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const separator = ": "
@@ -120,8 +121,5 @@ func Distinct(reasons []Reason) []Reason {
 
 // Strings returns the texts of reasons, for messages.
 func Strings(reasons []Reason) (texts []string) {
-	for _, r := range reasons {
-		texts = append(texts, r.String())
-	}
-	return texts
+	return xslices.Map(reasons, Reason.String)
 }

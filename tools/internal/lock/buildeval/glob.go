@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // packageFiles is what the globs of a package can match. It is read for the first glob.
@@ -68,10 +69,7 @@ func (p *packageFiles) match(include, exclude []string, withDirs bool) []string 
 var literalInBazel = lazyregexp.New(`[\[\]{}\\]`)
 
 func matcher(patterns []string) func(name string) bool {
-	var escaped []string
-	for _, pattern := range patterns {
-		escaped = append(escaped, literalInBazel.ReplaceAllString(pattern, `\$0`))
-	}
+	escaped := xslices.Map(patterns, func(pattern string) string { return literalInBazel.ReplaceAllString(pattern, `\$0`) })
 	return func(name string) bool {
 		return slices.ContainsFunc(escaped, func(pattern string) bool { return doublestar.MatchUnvalidated(pattern, name) })
 	}

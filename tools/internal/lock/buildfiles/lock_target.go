@@ -8,6 +8,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // LockTarget is the tf_providers_lock of the workspace.
@@ -108,8 +109,5 @@ func (w *Workspace) WrittenRequirements() (paths []string, lockFiles bool) {
 
 // Absolute returns the absolute paths of some requirements.
 func (l LockTarget) Absolute(t *buildtree.Tree, requirements []string) (paths []string) {
-	for _, name := range requirements {
-		paths = append(paths, t.Abs(path.Join(l.Pkg.Path, name)))
-	}
-	return paths
+	return xslices.Map(requirements, func(name string) string { return t.Abs(path.Join(l.Pkg.Path, name)) })
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/typo"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // checkDirective sets an attribute of all rules of a kind in a tree.
@@ -77,10 +78,7 @@ func (directive checkDirective) read(f *rule.File, pkg string) (labels []label.L
 // SetChecks applies the directives to the rules of a merged BUILD file, also to those that sync does not manage otherwise.
 func (d *Directory) SetChecks(findings *Findings) {
 	for directive, labels := range checksOf(d.Config) {
-		var values []string
-		for _, l := range labels {
-			values = append(values, l.Rel("", d.Pkg()).String())
-		}
+		values := xslices.Map(labels, func(l label.Label) string { return l.Rel("", d.Pkg()).String() })
 		for _, r := range d.RulesOf(directive.kind) {
 			before := AttrStrings(r, directive.attribute)
 			d.MergeList(r, directive.attribute, values)

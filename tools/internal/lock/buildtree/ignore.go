@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 var globSyntax = lazyregexp.New(`[*?\[\]{}\\]`)
@@ -43,11 +44,7 @@ func IsReserved(name string) bool {
 // GitFiles returns what `git ls-files` lists, or nothing outside a repository. Directories end with a slash.
 func GitFiles(ctx context.Context, dir string, flags ...string) (map[string]bool, error) {
 	listed, err := ListGitFiles(ctx, dir, flags...)
-	names := make(map[string]bool, len(listed))
-	for _, name := range listed {
-		names[name] = true
-	}
-	return names, err
+	return xslices.Set(listed), err
 }
 
 // ListGitFiles is GitFiles in Git's order. The last element is empty.

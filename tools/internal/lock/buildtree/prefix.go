@@ -14,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/typo"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Gazelle's directives that can also be addressed to sync alone.
@@ -105,10 +106,7 @@ func (p *prefixConfigurer) keyOf(name string) string {
 }
 
 func (p *prefixConfigurer) warnOfUnknown(file, name string) {
-	var known []string
-	for _, key := range slices.Concat(p.own, typo.Shared) {
-		known = append(known, Spell(key))
-	}
+	known := xslices.Map(slices.Concat(p.own, typo.Shared), Spell)
 	p.findings.Warn("%s: unknown directive tf:%s. The directives are: %s", file, name, strings.Join(Sorted(known), ", "))
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // MappedKind applies map_kind directives. load is empty if there is none.
@@ -106,10 +107,7 @@ func Elements(r *rule.Rule, attribute string) (all []*build.StringExpr) {
 
 // AttrStrings returns the values of Elements.
 func AttrStrings(r *rule.Rule, attribute string) (values []string) {
-	for _, e := range Elements(r, attribute) {
-		values = append(values, e.Value)
-	}
-	return values
+	return xslices.Map(Elements(r, attribute), func(e *build.StringExpr) string { return e.Value })
 }
 
 // KeptStrings returns the values that a `# keep` comment protects.

@@ -16,15 +16,13 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // statefulDirectories returns the units and directories under a pattern that may have a state, and no rule that lists their providers.
 // Without a backend, a directory has a local state unless it is a module that others call.
 func statefulDirectories(g gathered) map[string]bool {
-	stateful := map[string]bool{}
-	for _, dir := range matchedUnits(g) {
-		stateful[dir] = true
-	}
+	stateful := xslices.Set(matchedUnits(g))
 	if len(g.scope.patterns) == 0 {
 		return stateful
 	}

@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/tgunits"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // rules are the BUILD files of a checkout.
@@ -117,10 +118,7 @@ type gathered struct {
 
 // movesSince returns a function that tells where roots and directories have gone since an inventory, or since the last run for nil.
 func movesSince(g gathered) func(inventory []byte) pin.Moves {
-	present := map[string]bool{}
-	for _, dir := range matchedUnits(g) {
-		present[dir] = true
-	}
+	present := xslices.Set(matchedUnits(g))
 	for _, c := range g.scope.consumers {
 		present[c.Dir], present[c.LockDir()] = true, true
 	}

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const lockFile = ".terraform.lock.hcl"
@@ -116,10 +117,7 @@ func discardLock(c *pin.Consumer, lock *pin.Lock) {
 
 // describeLocks completes the Lock of consumers that have a lock file which no run has generated.
 func describeLocks(ctx context.Context, co checkout, locks locksOf, owners []*pin.Consumer, users map[string][]string) error {
-	var files []string
-	for _, c := range owners {
-		files = append(files, co.lockFileOf(c))
-	}
+	files := xslices.Map(owners, co.lockFileOf)
 	untracked, err := lockfile.Untracked(ctx, co.dir, files)
 	if err != nil {
 		return err

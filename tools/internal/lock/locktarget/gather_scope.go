@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // requirements are the root modules of the lock target.
@@ -284,8 +285,5 @@ func calledDirectories(co checkout, consumers []*pin.Consumer) map[string]bool {
 
 // directories returns those of the paths, relative to the workspace.
 func (r requirements) directories(co checkout) (dirs []string) {
-	for _, name := range lockFilesOf(r.paths) {
-		dirs = append(dirs, path.Dir(co.relative(name)))
-	}
-	return dirs
+	return xslices.Map(lockFilesOf(r.paths), func(name string) string { return path.Dir(co.relative(name)) })
 }

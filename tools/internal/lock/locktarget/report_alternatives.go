@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Alternative is a first version of some directories, for which the user may have expected another. From then on the directories keep
@@ -181,8 +182,6 @@ func withDirectory(all []Alternative, s Surprise, dir string) []Alternative {
 	if i < 0 {
 		return append(all, Alternative{s, []string{dir}})
 	}
-	if !slices.Contains(all[i].Dirs, dir) {
-		all[i].Dirs = append(all[i].Dirs, dir)
-	}
+	all[i].Dirs = xslices.AppendNew(all[i].Dirs, dir)
 	return all
 }

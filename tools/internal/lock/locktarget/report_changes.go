@@ -14,7 +14,6 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
@@ -22,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // compare returns what a choice changes about some stored files. verified is nil if nothing had to be verified.
@@ -201,10 +201,7 @@ func versionsDifferences(g gathered, c choice) (differences []verifier.Differenc
 
 // lackingLines names the packages that mirror_json lacks, as after a merge that has kept one side of it.
 func lackingLines(g gathered, c choice) (lines []string) {
-	stored := map[mirrorjson.Package]bool{}
-	for _, p := range g.mirror.file.Packages {
-		stored[p] = true
-	}
+	stored := xslices.Set(g.mirror.file.Packages)
 	for _, p := range c.Packages {
 		if !stored[p] {
 			name := strings.TrimSpace(p.Provider + module.Shown(p.Module) + " " + p.Version)

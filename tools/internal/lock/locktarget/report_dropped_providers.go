@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // droppedProviderWarnings names the providers that a directory requires in the base, and now neither requires nor keeps. A revert takes a
@@ -35,10 +36,7 @@ func droppedProviderWarnings(g gathered, c choice, base tfversions.Book) (warnin
 		if len(dropped) == 0 || !stateful[dir] || base[dir].Role == tfversions.SharedModule {
 			continue
 		}
-		var names []string
-		for _, b := range dropped {
-			names = append(names, pin.Short(b.Source, tool))
-		}
+		names := xslices.Map(dropped, func(b tfversions.Block) string { return pin.Short(b.Source, tool) })
 		warnings = append(warnings, fmt.Sprintf("%s no longer requires %s, and does not keep that for its state, as after a revert. "+
 			"If the state has such resources, init will fail. In that case, %s",
 			dir, strings.Join(names, ", "), howToKeep(g, c, dir, base[dir].Role, dropped)))

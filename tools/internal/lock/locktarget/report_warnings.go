@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // abridged joins a few of some texts, and counts the others.
@@ -115,10 +116,7 @@ func ignoredLocks(ctx context.Context, g gathered) []string {
 	if len(g.scope.dependencyLocks) == 0 {
 		return nil
 	}
-	var names []string
-	for _, name := range g.scope.dependencyLocks {
-		names = append(names, g.relative(name))
-	}
+	names := xslices.Map(g.scope.dependencyLocks, g.relative)
 	ignored, _ := git.Runner{Dir: g.dir}.Ignored(ctx, names...) // there may be no repository
 	if len(ignored) == 0 {
 		return nil
@@ -133,10 +131,7 @@ func ignoredLocks(ctx context.Context, g gathered) []string {
 
 // movedLocks warns of each version that has moved in a committed lock file, although no upgrade or merge has asked for that.
 func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string) {
-	isWritten := map[string]bool{}
-	for _, name := range written {
-		isWritten[g.relative(name)] = true
-	}
+	isWritten := xslices.Set(xslices.Map(written, g.relative))
 	files, dirs := map[string][]string{}, map[string][]string{} // by move
 	for _, c := range plan.Consumers {
 		if c.IsRoot || c.Lock.IsUntracked || !isWritten[lockFileName(c)] {

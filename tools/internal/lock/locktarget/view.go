@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // ErrOutOfDate says that a view would not show what the configuration requires.
@@ -139,11 +140,7 @@ func isEditedElsewhere(c choice) bool {
 func describeFaults(faults []fault) error {
 	var invalid, causes []string
 	for _, f := range faults {
-		for _, message := range f.errors { // advice stays after its error
-			if !slices.Contains(invalid, message) {
-				invalid = append(invalid, message)
-			}
-		}
+		invalid = xslices.AppendNew(invalid, f.errors...) // advice stays after its error
 		causes = append(causes, fmt.Sprintf("%s requires %s that is not locked for it", f.consumer.LockDir(), f.unlocked))
 	}
 	switch {

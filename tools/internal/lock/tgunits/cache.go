@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const (
@@ -25,12 +26,7 @@ const RepoFile = "REPO.bazel"
 // Separate keeps Bazel and Terragrunt out of each other's directories. Terragrunt copies sources, with their BUILD files, into
 // a cache beside each unit. The change is for REPO.bazel, which has ignore_directories since Bazel 8.
 func Separate(t *buildtree.Tree, canIgnore bool, findings *buildtree.Findings) []buildtree.Change {
-	var units []*buildtree.Directory
-	for _, d := range t.All {
-		if d.HasTerragruntFile() && !d.IsFixture() {
-			units = append(units, d)
-		}
-	}
+	units := xslices.Filter(t.All, func(d *buildtree.Directory) bool { return d.HasTerragruntFile() && !d.IsFixture() })
 	old, _ := os.ReadFile(t.Abs(RepoFile)) // Bazel has reported one that exists and cannot be read
 	exposed := exposedCaches(t, units)
 	if len(exposed) == 0 || strings.Contains(string(old), cachePattern) {

@@ -5,6 +5,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 func mistake(text string) terragrunt.Reason {
@@ -26,8 +27,5 @@ func hasKind(reasons []terragrunt.Reason, kind terragrunt.Kind) bool {
 }
 
 func textsOf(reasons []terragrunt.Reason) (texts []string) {
-	for _, reason := range reasons {
-		texts = append(texts, reason.Text)
-	}
-	return texts
+	return xslices.Map(reasons, func(reason terragrunt.Reason) string { return reason.Text })
 }

@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // A generated directory calls the remote templates that lead to it, as if they were modules. So they are downloaded, upgraded, held back
@@ -100,9 +101,7 @@ func (f *finder) find(r *terragrunt.Remote) error {
 		r.Template = f.fromPackage(r, found.Template)
 	}
 	record := fact.TemplateRecord{Key: fact.ModuleCallsKey(found.Package, path.Join(r.Subdir, r.File)), Digest: r.Template.Sum()}
-	if !slices.Contains(f.records, record) {
-		f.records = append(f.records, record)
-	}
+	f.records = xslices.AppendNew(f.records, record)
 	return nil
 }
 

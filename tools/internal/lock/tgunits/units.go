@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Options say which units to read, besides those under the directive.
@@ -280,11 +281,7 @@ func (all *Units) add(u *unit, findings *buildtree.Findings) {
 		all.Inputs[u.Path] = *u.source.Inputs
 	}
 	for _, file := range u.source.Generated {
-		for _, a := range file.Declared {
-			if !slices.Contains(all.Declared, a) {
-				all.Declared = append(all.Declared, a)
-			}
-		}
+		all.Declared = xslices.AppendNew(all.Declared, file.Declared...)
 	}
 }
 

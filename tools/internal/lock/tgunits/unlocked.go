@@ -3,6 +3,8 @@ package tgunits
 import (
 	"path"
 	"slices"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // A unit whose source cannot be evaluated is deployed all the same, with whatever Terragrunt downloads. It must keep what it has run.
@@ -25,10 +27,7 @@ func unknownSources(units []*unit) map[string]map[string]string {
 // unlockedDirectories returns Units.Unlocked. Terragrunt downloads the tip of a branch for such a unit, so that is where it starts once it
 // can be locked.
 func unlockedDirectories(units []*unit, all Units, o Options) map[string]bool {
-	dirs := map[string]bool{}
-	for _, dir := range slices.Concat(all.Omitted, all.Listed) {
-		dirs[dir] = true
-	}
+	dirs := xslices.Set(slices.Concat(all.Omitted, all.Listed))
 	for _, c := range all.Consumers { // a mistake in a stack fails the run, and leaves its file as it is
 		if dir := path.Dir(c.Unit.Stack); c.Unit.Stack != "" && len(c.Config.Errors) > 0 && !o.wasUnlocked(dir) {
 			delete(dirs, dir)

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // warnOfUnread names, in one warning, the units that may need a provider which neither their source nor their lock file tells.
@@ -99,10 +100,7 @@ const (
 
 // warnOfAutoincludes names the autoincludes of stacks that may need a source or a provider.
 func warnOfAutoincludes(t *buildtree.Tree, autoincludes []terragrunt.Value, findings *buildtree.Findings) {
-	var places []string
-	for _, at := range autoincludes {
-		places = append(places, describe(t, at, at.Unknown.Text))
-	}
+	places := xslices.Map(autoincludes, func(at terragrunt.Value) string { return describe(t, at, at.Unknown.Text) })
 	if len(places) > 0 {
 		findings.Warn("rules_tf_mirror does not evaluate a stack's autoinclude, so the sources and providers that these add are not locked:%s\n"+
 			"  Move each source, generate block and include to the template, and pass what differs in values, as in ?ref=${values.ref}\n"+

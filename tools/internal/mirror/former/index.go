@@ -31,6 +31,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Lock is a lock in the former format.
@@ -120,9 +121,7 @@ func (x *Index) add(r pin.Requirement, text string) {
 		x.mentions[at] = slices.Compact(append(x.mentions[at], m))
 	}
 	dir, source := pin.LockDirOf(holder), pin.Requirement{Kind: r.Kind, Source: r.Source}
-	if !slices.Contains(x.sources[dir], source) {
-		x.sources[dir] = append(x.sources[dir], source)
-	}
+	x.sources[dir] = xslices.AppendNew(x.sources[dir], source)
 }
 
 // Need is one requirement of a directory.

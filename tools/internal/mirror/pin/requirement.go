@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/once"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Kind is a provider, a remote module or a tool.
@@ -113,15 +114,8 @@ func only(version string) []string {
 	return []string{version}
 }
 
-// filter returns the elements for which a function is true.
-func filter[T any](all []T, keep func(T) bool) (kept []T) {
-	for _, element := range all {
-		if keep(element) {
-			kept = append(kept, element)
-		}
-	}
-	return kept
-}
+// filter is xslices.Filter, which this package uses throughout.
+func filter[T any](all []T, keep func(T) bool) []T { return xslices.Filter(all, keep) }
 
 // except returns the elements for which a function is false.
 func except[T any](all []T, drop func(T) bool) []T {

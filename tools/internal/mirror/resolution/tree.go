@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // LocalModule is the Kind of a Node for a call by path.
@@ -92,7 +93,7 @@ func Why(trees []Tree, matches func(source string) bool) []*Usage {
 
 func (u *Usage) add(root string, n, within *Node) {
 	if n.Rule == ForState {
-		u.KeptFor = appendNew(u.KeptFor, root)
+		u.KeptFor = xslices.AppendNew(u.KeptFor, root)
 		return
 	}
 	reason := Reason{Line: n.Line}
@@ -100,16 +101,9 @@ func (u *Usage) add(root string, n, within *Node) {
 		reason.Module = within.Source
 		reason.ModuleVersion = within.Version
 	}
-	u.Roots = appendNew(u.Roots, root)
-	u.RequiredBy = appendNew(u.RequiredBy, reason)
+	u.Roots = xslices.AppendNew(u.Roots, root)
+	u.RequiredBy = xslices.AppendNew(u.RequiredBy, reason)
 	if n.Constraint != "" {
-		u.Constraining = appendNew(u.Constraining, root)
+		u.Constraining = xslices.AppendNew(u.Constraining, root)
 	}
-}
-
-func appendNew[T comparable](list []T, element T) []T {
-	if slices.Contains(list, element) {
-		return list
-	}
-	return append(list, element)
 }

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // ImpliedMirrorDir is the filesystem mirror that the tools look for in a root module. They query no registry for the providers in it.
@@ -28,9 +29,7 @@ func ReadImpliedMirror(dir string, tool provider.Tool) ImpliedMirror {
 
 // Versions returns the versions of a provider that have a package.
 func (m ImpliedMirror) Versions(a provider.Address) (versions []string) {
-	for _, s := range m.packages[a] {
-		versions = append(versions, s.version.String())
-	}
+	versions = xslices.Map(m.packages[a], func(s stored) string { return s.version.String() })
 	return slices.Compact(slices.Sorted(slices.Values(versions)))
 }
 

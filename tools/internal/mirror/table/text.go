@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // maxGroups is how many columns fit a terminal beside the sources.
@@ -45,10 +46,7 @@ func (t Table) byColumn(tool provider.Tool) [][]string {
 	for _, r := range t.Rows {
 		line := []string{r.title(tool)}
 		for _, cell := range r.Cells {
-			var texts []string
-			for _, e := range cell {
-				texts = append(texts, r.show(e.Version))
-			}
+			texts := xslices.Map(cell, func(e Entry) string { return r.show(e.Version) })
 			line = append(line, cmp.Or(strings.Join(texts, ", "), "-"))
 		}
 		lines = append(lines, line)

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Rule: a directory or file that cannot be read is a problem in the report, and the run goes on with the other files.
@@ -71,10 +72,7 @@ func readDependencyLocks(files []*dependencyLock, tool provider.Tool, report *Re
 
 // readComparedLocks reads the other tracked files. The run has no reason to rewrite them, but compares their checksums.
 func readComparedLocks(job Job) (files []*dependencyLock) {
-	isRead := map[string]bool{}
-	for _, path := range job.DependencyLocks {
-		isRead[fsutil.Canonical(path)] = true
-	}
+	isRead := xslices.Set(xslices.Map(job.DependencyLocks, fsutil.Canonical))
 	for _, path := range slices.Sorted(maps.Keys(job.TrackedLocks)) {
 		if isRead[fsutil.Canonical(path)] {
 			continue

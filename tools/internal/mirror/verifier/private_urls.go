@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Rule: a URL that came through a host or network_mirror block of the user's CLI configuration is private, because it may contain
@@ -57,10 +58,7 @@ func withoutPrivateURLs(job Job, facts fact.Facts) fact.Facts {
 
 // warnOfPrivateURLs tells the user to change the credentials that the lock file has disclosed.
 func warnOfPrivateURLs(job Job, recorded fact.Facts, report *Report) {
-	sources := map[string]bool{}
-	for _, key := range privateURLs(job, recorded) {
-		sources[sourceOf(key)] = true
-	}
+	sources := xslices.Set(xslices.Map(privateURLs(job, recorded), sourceOf))
 	if len(sources) == 0 {
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Size returns the bytes in and below a directory, as far as it can be read.
@@ -19,10 +21,7 @@ func Size(dir string) (size int64) {
 // Names returns the sorted names in a directory, as far as it can be read. A missing directory has none.
 func Names(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		names = append(names, entry.Name())
-	}
-	return names
+	return xslices.Map(entries, os.DirEntry.Name)
 }
 
 // LinkDir makes a symbolic link to a directory. It replaces another link, and fails if there is a copy in its place.

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Env is an environment, as os.Environ returns it. Its methods return copies.
@@ -45,11 +47,7 @@ func (e Env) Without(prefixes ...string) Env {
 
 // Only returns the variables with these prefixes, sorted. It is nil if there are none.
 func (e Env) Only(prefixes ...string) (found Env) {
-	for _, variable := range e {
-		if hasAnyPrefix(variable, prefixes) {
-			found = append(found, variable)
-		}
-	}
+	found = xslices.Filter(e, func(variable string) bool { return hasAnyPrefix(variable, prefixes) })
 	slices.Sort(found)
 	return found
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // plainWord matches what no shell expands or splits. zsh replaces a leading "=" and the rest of its word with a program's path.
@@ -22,11 +23,7 @@ func Word(text string) string {
 
 // Words returns a Word for each text, separated by spaces.
 func Words(texts ...string) string {
-	words := make([]string, len(texts))
-	for i, text := range texts {
-		words[i] = Word(text)
-	}
-	return strings.Join(words, " ")
+	return strings.Join(xslices.Map(texts, Word), " ")
 }
 
 // Quote returns text between single quotes, even if it needs none.

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/serve/copies/inplace"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // BeginDownloads comes before an init or get in which the tool downloads modules itself. finish records the files of the new copies, so
@@ -45,8 +46,5 @@ func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish fun
 }
 
 func entriesOf(dir string) (files []string) {
-	for _, name := range fsutil.Names(dir) {
-		files = append(files, filepath.Join(dir, name))
-	}
-	return files
+	return xslices.Map(fsutil.Names(dir), func(name string) string { return filepath.Join(dir, name) })
 }

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Each unit has a copy of its own, so Fill skips the units that a command's filters are certain to leave out. `terragrunt find` could tell
@@ -73,9 +74,7 @@ func (o options) queries() []string {
 
 // filters also has those for which other flags stand.
 func (o options) filters() (filters []filter) {
-	for _, query := range o.queries() {
-		filters = append(filters, parseFilter(query))
-	}
+	filters = xslices.Map(o.queries(), parseFilter)
 	for _, line := range o.linesOf(".terragrunt-excludes", "queue-excludes-file", "excludes-file") {
 		filters = append(filters, parseFilter("!"+line))
 	}

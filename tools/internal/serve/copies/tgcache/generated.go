@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 var writtenByRuns = lazyregexp.New(`(^|/)\.terra|terragrunt\.(values|autoinclude)\.|\.tfstate`)
@@ -59,10 +60,7 @@ func (c Cache) checkGenerated(units, unchecked []string) (stored map[string]stor
 
 // remoteOnes returns the real paths of those units that can have a remote template.
 func (c Cache) remoteOnes(units []string) (dirs []string) {
-	for _, unit := range units {
-		dirs = append(dirs, fsutil.RealPath(unit))
-	}
-	return slices.DeleteFunc(dirs, c.isLocal)
+	return slices.DeleteFunc(xslices.Map(units, fsutil.RealPath), c.isLocal)
 }
 
 // hasStray reports whether the directory of a template has a unit that neither its stack file nor its locked files explain.

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // A pass is one run of `terragrunt stack generate`. In one run, Git can give a ref only one commit. So if the stacks disagree, or some
@@ -35,10 +36,7 @@ func (c Command) passes(stackDirs []string, all []template) (passes []pass) {
 	if c.hasStackFilter {
 		return c.filteredPasses(outermost, all)
 	}
-	for _, dir := range outermost {
-		passes = append(passes, pass{dir: dir, templates: within(dir, all)})
-	}
-	return passes
+	return xslices.Map(outermost, func(dir string) pass { return pass{dir: dir, templates: within(dir, all)} })
 }
 
 func canSharePass(templates []template) bool {

@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Flag is the flag as users write it.
@@ -150,10 +151,7 @@ func (r repository) isIn(all []repository) bool {
 }
 
 func namesOf(all []repository) (names []string) {
-	for _, r := range all {
-		names = append(names, printable.Line(r.title))
-	}
-	return names
+	return xslices.Map(all, func(r repository) string { return printable.Line(r.title) })
 }
 
 func hasChecksum(stampFile, sha256 string) func() bool {
@@ -267,10 +265,7 @@ type result struct {
 }
 
 func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.Printer) result {
-	var labels []string
-	for _, r := range missing {
-		labels = append(labels, "@@"+r.name+"//:"+cmp.Or(r.target, "package"))
-	}
+	labels := xslices.Map(missing, func(r repository) string { return "@@" + r.name + "//:" + cmp.Or(r.target, "package") })
 	out.Print(printer.Note, "fetching %s", printable.Few(namesOf(missing)))
 	output, err := f.build(ctx, labels, out)
 	failed := slices.DeleteFunc(slices.Clone(missing), isCurrent)

@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Mirror is what there is of providers for the target platform, and of remote modules.
@@ -128,12 +129,7 @@ func (m Mirror) Versions(a provider.Address) (available []provider.Version) {
 
 // Distrusted returns the refusals of a provider's versions that are locked, and must not run.
 func (m Mirror) Distrusted(a provider.Address) (refusals []Refusal) {
-	for _, r := range m.Refused {
-		if r.IsDistrusted && r.Source == a.String() {
-			refusals = append(refusals, r)
-		}
-	}
-	return refusals
+	return xslices.Filter(m.Refused, func(r Refusal) bool { return r.IsDistrusted && r.Source == a.String() })
 }
 
 // Concerns reports whether a module would get this version, or one for this constraint, if it were there: it accepts

@@ -3,7 +3,6 @@ package stage
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -11,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Used has the versions of providers and remote modules with which a root module would plan, by source. A module outside registries has
@@ -19,9 +19,7 @@ type Used map[string][]string
 
 // Add adds one version.
 func (u Used) Add(source, version string) {
-	if !slices.Contains(u[source], version) {
-		u[source] = append(u[source], version)
-	}
+	u[source] = xslices.AppendNew(u[source], version)
 }
 
 // AddModule adds a remote module, whose source is as a call or modules.json has it.

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const refetchAdvice = "To fetch the providers again, run: bazel fetch --force "
@@ -130,9 +131,7 @@ func (m Mirror) CheckPlatform(ctx context.Context, dir string) error {
 
 // pluginDirs is never empty, because init would then query the registries.
 func (m Mirror) pluginDirs() (dirs []string) {
-	for _, p := range m.packages {
-		dirs = append(dirs, filepath.ToSlash(p.PluginDir))
-	}
+	dirs = xslices.Map(m.packages, func(p unpacked.Package) string { return filepath.ToSlash(p.PluginDir) })
 	if len(dirs) == 0 {
 		return []string{filepath.ToSlash(m.settings.EmptyDir)}
 	}

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const (
@@ -54,10 +55,7 @@ func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, 
 	if err != nil {
 		return Variables{}, fmt.Errorf("cannot create a directory in place of plugin_cache_dir: %w", err)
 	}
-	var flags []string
-	for _, dir := range m.pluginDirs() {
-		flags = append(flags, wrapper.PluginDirFlag(dir))
-	}
+	flags := xslices.Map(m.pluginDirs(), wrapper.PluginDirFlag)
 	helper, err := onpath.Helper()
 	if err != nil {
 		return Variables{}, err

@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
@@ -92,10 +93,7 @@ func (e *Evaluator) EvaluateAll(deployments []Deployment) (all []*Evaluated) {
 	for i, read := range config.ReadAll(jobs) {
 		e.SetModule(dirs[i], read.Deployment, fsutil.Names(jobs[i].Dir))
 	}
-	for _, d := range deployments {
-		all = append(all, e.Evaluate(d))
-	}
-	return all
+	return xslices.Map(deployments, e.Evaluate)
 }
 
 // Evaluate applies a deployment's attributes to its configuration. The shell's environment does not count. Nothing is known of a

@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Written is a call of tf_root_module in a BUILD file.
@@ -151,11 +152,7 @@ func valueOf(e build.Expr) cty.Value {
 			return cty.BoolVal(e.Name == "True")
 		}
 	case *build.ListExpr:
-		var elements []cty.Value
-		for _, element := range e.List {
-			elements = append(elements, valueOf(element))
-		}
-		return cty.TupleVal(elements)
+		return cty.TupleVal(xslices.Map(e.List, valueOf))
 	case *build.DictExpr:
 		if members, ok := membersOf(e); ok {
 			return cty.ObjectVal(members)

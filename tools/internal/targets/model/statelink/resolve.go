@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
@@ -143,9 +144,7 @@ func Describe(unresolved []Unresolved, list func(labels []string) string) (lines
 	readers := map[string][]string{}
 	for _, u := range unresolved {
 		line := fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why)
-		if !slices.Contains(readers[line], u.Reader) {
-			readers[line] = append(readers[line], u.Reader)
-		}
+		readers[line] = xslices.AppendNew(readers[line], u.Reader)
 	}
 	for _, line := range slices.Sorted(maps.Keys(readers)) {
 		lines = append(lines, fmt.Sprintf("%s (in %s)", line, list(readers[line])))

@@ -13,6 +13,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/session"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/savedplan"
@@ -71,10 +72,7 @@ func beforeApplyOf(t *target.Root, line tfcli.CommandLine) (labels []string) {
 	if !mayDeploy(line) {
 		return nil
 	}
-	for _, e := range t.BeforeApply {
-		labels = append(labels, e.Label)
-	}
-	return labels
+	return xslices.Map(t.BeforeApply, func(e target.Executable) string { return e.Label })
 }
 
 func announceBeforeApply(t *target.Root, plan savedplan.Description) {

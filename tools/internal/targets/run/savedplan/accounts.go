@@ -5,6 +5,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // accountVariables select the account, region or cluster of common providers. A plan file does not record them.
@@ -35,11 +36,6 @@ func (r Description) ChangedAccounts(now Accounts) string {
 	if r.IsOld() {
 		return ""
 	}
-	var names []string
-	for _, name := range accountVariables {
-		if r.Accounts[name] != now[name] {
-			names = append(names, name)
-		}
-	}
+	names := xslices.Filter(accountVariables, func(name string) bool { return r.Accounts[name] != now[name] })
 	return strings.Join(names, ", ")
 }

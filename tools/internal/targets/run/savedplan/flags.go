@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Flags are the planning flags of a command, including those of TF_CLI_ARGS*.
@@ -53,9 +54,7 @@ func (f Flags) Restrain() bool {
 
 // Names returns the distinct names with their hyphen, sorted.
 func (f Flags) Names() (names []string) {
-	for _, flag := range f {
-		names = append(names, "-"+flag.Name)
-	}
+	names = xslices.Map(f, func(flag Flag) string { return "-" + flag.Name })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

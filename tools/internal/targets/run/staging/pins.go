@@ -18,14 +18,12 @@ import (
 	"rules_tf_mirror/tools/internal/serve/checkout/selection"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // mirrored returns the versions of a provider that the mirror has.
 func (m *Module) mirrored(a provider.Address) (versions []string) {
-	for _, v := range m.Mirror.Versions(a) {
-		versions = append(versions, v.String())
-	}
-	return versions
+	return xslices.Map(m.Mirror.Versions(a), provider.Version.String)
 }
 
 // listed returns the versions of a provider in the target's providers. Needs has them in lower case.

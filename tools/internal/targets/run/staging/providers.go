@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/checkout/selection"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Choice is the package that a module uses for a provider.
@@ -197,9 +198,6 @@ func (m *Module) has(a provider.Address) string {
 // LockText returns a lock that names versions and no hashes: Bazel has checked the packages, and terraform would hash
 // them again at each command.
 func LockText(packages []*Choice, tool provider.Tool) []byte {
-	var entries []lockfile.Locked
-	for _, pkg := range packages {
-		entries = append(entries, pkg.Locked)
-	}
+	entries := xslices.Map(packages, func(pkg *Choice) lockfile.Locked { return pkg.Locked })
 	return lockfile.Format(entries, tool)
 }

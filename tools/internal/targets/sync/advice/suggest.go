@@ -17,6 +17,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Module is a root module that declares no environment, with every file that may be passed to it.
@@ -118,10 +119,7 @@ func patternOf(dir string, files []File) (pattern string, names []string) {
 	if len(files) < 2 {
 		return "", nil
 	}
-	var paths []string
-	for _, f := range files {
-		paths = append(paths, strings.TrimPrefix(f.Path, dir+"/"))
-	}
+	paths := xslices.Map(files, func(f File) string { return strings.TrimPrefix(f.Path, dir+"/") })
 	// Of env/prod.hcl and env/preprod.hcl, env/ and .hcl are common, but not the letters pr.
 	prefix, suffix := paths[0], paths[0]
 	for _, name := range paths {

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
@@ -94,10 +95,7 @@ func (r *Root) isUnread(t *buildtree.Tree) bool {
 
 // unreadRoots returns the roots of entries that sync does not see, and that may still exist.
 func (s *Set) unreadRoots(old inventory.Inventory) (roots []inventory.Root, err error) {
-	isSeen := map[string]bool{}
-	for _, r := range s.All {
-		isSeen[r.Label()] = true
-	}
+	isSeen := xslices.Set(xslices.Map(s.All, (*Root).Label))
 	for _, e := range old.Roots {
 		if isSeen[e.Label] || slices.Contains(s.emptied, e.Label) {
 			continue

@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
@@ -189,10 +190,7 @@ func (o orderer) applyOrder(links []statelink.Link) {
 }
 
 func describeLinks(links []statelink.Link) (texts []string) {
-	for _, l := range links {
-		texts = append(texts, l.String())
-	}
-	return texts
+	return xslices.Map(links, statelink.Link.String)
 }
 
 // reportReaders warns about unresolved references, and names the readers that no directive covers in one message.

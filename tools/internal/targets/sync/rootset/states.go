@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
@@ -79,10 +80,7 @@ func (e Evaluator) groupByState(all []*Root) map[string][]*Root {
 }
 
 func (e Evaluator) describeSharedState(roots []*Root) string {
-	var labels []string
-	for _, r := range roots {
-		labels = append(labels, r.Label())
-	}
+	labels := xslices.Map(roots, (*Root).Label)
 	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), e.adviseOn(roots))
 }
 

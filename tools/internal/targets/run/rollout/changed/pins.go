@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
@@ -110,10 +111,7 @@ func (c *Change) comparePins(ctx context.Context) {
 	c.compareModuleFile(ctx, c.path("MODULE.bazel"))
 	c.compare(ctx, c.path(mirrorjson.DefaultName), c.readMirrorJSON) // which MODULE.bazel need not name
 	c.compare(ctx, c.path("MODULE.bazel.lock"), c.readLockfile)
-	var files []string
-	for _, file := range bazelrc.Files(c.workspace) {
-		files = append(files, filepath.ToSlash(file))
-	}
+	files := xslices.Map(bazelrc.Files(c.workspace), filepath.ToSlash)
 	for name := range strings.FieldsSeq(".bazelversion .bazelignore REPO.bazel WORKSPACE WORKSPACE.bazel WORKSPACE.bzlmod") {
 		files = append(files, c.path(name))
 	}

@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
@@ -17,9 +18,7 @@ import (
 // valuesOf returns the variable and backend files of a root.
 func (c *Change) valuesOf(g *graph.Graph, root *graph.Rule) (files []string) {
 	names, _ := g.Files(slices.Concat(root.Attribute("var_files").List, root.Attribute("backend_files").List))
-	for _, name := range names {
-		files = append(files, c.path(name))
-	}
+	files = xslices.Map(names, c.path)
 	if module := g.Module(root); module != nil {
 		dir, _ := c.directory(g, module)
 		files = append(files, c.flagFiles(dir, root)...)

@@ -7,6 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
@@ -74,10 +75,7 @@ func (s *Selection) Evaluator(tool provider.Tool) *deployment.Evaluator {
 
 // references returns the links among roots that the graph does not order, and the references that are no links.
 func (s *Selection) references(roots []*deployment.Evaluated) (unordered []statelink.Link, unresolved []statelink.Unresolved) {
-	var labels []string
-	for _, e := range roots {
-		labels = append(labels, e.Label)
-	}
+	labels := xslices.Map(roots, func(e *deployment.Evaluated) string { return e.Label })
 	links, unresolved := statelink.Resolve(roots)
 	return slices.DeleteFunc(links, statelink.Order(s.Graph.Upstream(labels)).Has), unresolved
 }

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )
 
@@ -107,10 +108,7 @@ func (i *Init) Before(line tfcli.CommandLine, byHand bool) (tfcli.CommandLine, e
 	if err != nil {
 		return line, err
 	}
-	var files []tfcli.Flag
-	for _, file := range d.files {
-		files = append(files, tfcli.Option("backend-config", file))
-	}
+	files := xslices.Map(d.files, func(file string) tfcli.Flag { return tfcli.Option("backend-config", file) })
 	if i.binding.Declared != nil && i.binding.Written().Type == tfcli.Cloud { // which refuses the flag; see decideCloud
 		f.line = f.line.Without("reconfigure")
 	}

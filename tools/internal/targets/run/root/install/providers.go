@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 	"rules_tf_mirror/tools/internal/targets/run/staging"
@@ -178,10 +179,7 @@ func (p *Providers) linkPackage(choice *staging.Choice) error {
 
 // Locked returns the providers of the lock file that terraform reads.
 func (p *Providers) Locked() (all []provider.Address) {
-	for _, entry := range p.locked {
-		all = append(all, entry.Provider)
-	}
-	return all
+	return xslices.Map(p.locked, func(entry lockfile.Locked) provider.Address { return entry.Provider })
 }
 
 // Uninstalled returns the locked providers that init has not installed.

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/session"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/usercheck"
@@ -33,10 +34,7 @@ const OverrideFlag = "override-check"
 
 // TakeOverrides returns the checks that a command line overrides, and the line for terraform.
 func TakeOverrides(p target.Params, line tfcli.CommandLine) (names []string, rest tfcli.CommandLine, err error) {
-	var known []string
-	for _, check := range p.PlanChecks {
-		known = append(known, check.Name)
-	}
+	known := xslices.Map(p.PlanChecks, func(check usercheck.Check) string { return check.Name })
 	for _, f := range line.Only(OverrideFlag) {
 		if f.FromEnvironment {
 			return nil, line, fmt.Errorf("%w: it would override the check for every later plan. Move it from TF_CLI_ARGS* to the command",

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 )
@@ -88,10 +89,7 @@ func writeValues(file string, values map[string]cty.Value) ([]string, error) {
 }
 
 func (v Variables) flags(line tfcli.CommandLine, tool provider.Tool) (flags []tfcli.Flag) {
-	for _, file := range v.files(line, tool) {
-		flags = append(flags, tfcli.Option("var-file", file))
-	}
-	return flags
+	return xslices.Map(v.files(line, tool), func(file string) tfcli.Flag { return tfcli.Option("var-file", file) })
 }
 
 func (v Variables) files(line tfcli.CommandLine, tool provider.Tool) (files []string) {

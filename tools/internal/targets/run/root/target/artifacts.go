@@ -16,6 +16,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/savedplan"
 )
 
@@ -51,10 +52,7 @@ func (p *Params) DepValues(locate func(name string) string) map[string]cty.Value
 func mapPaths(value any, locate func(name string) string) cty.Value {
 	switch value := value.(type) {
 	case []any:
-		var elements []cty.Value
-		for _, element := range value {
-			elements = append(elements, mapPaths(element, locate))
-		}
+		elements := xslices.Map(value, func(element any) cty.Value { return mapPaths(element, locate) })
 		return cty.TupleVal(elements)
 	case map[string]any:
 		members := map[string]cty.Value{}

@@ -1,0 +1,33 @@
+package xslices
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"testing"
+)
+
+func isOdd(n int) bool { return n%2 == 1 }
+
+func TestResults(t *testing.T) {
+	numbers := []int{3, 2, 1, 3}
+	if got := Map(numbers, strconv.Itoa); !slices.Equal(got, []string{"3", "2", "1", "3"}) {
+		t.Errorf("Map: %v", got)
+	}
+	if got := Filter(numbers, isOdd); !slices.Equal(got, []int{3, 1, 3}) || numbers[1] != 2 {
+		t.Errorf("Filter: %v, of %v", got, numbers)
+	}
+	if got := AppendNew([]int{2}, numbers...); !slices.Equal(got, []int{2, 3, 1}) {
+		t.Errorf("AppendNew: %v", got)
+	}
+	if got := Set(numbers); !maps.Equal(got, map[int]bool{1: true, 2: true, 3: true}) {
+		t.Errorf("Set: %v", got)
+	}
+}
+
+// JSON and digests tell nil from an empty list.
+func TestEmptyResults(t *testing.T) {
+	if Map([]int{}, strconv.Itoa) != nil || Filter([]int{2}, isOdd) != nil || Set[int](nil) == nil {
+		t.Error("an empty list must be nil, and an empty set must not")
+	}
+}
