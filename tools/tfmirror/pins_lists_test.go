@@ -45,6 +45,7 @@ func TestRestoredVersionsFileRollsBack(t *testing.T) {
 				mentions := map[string]int{"--upgrade=" + sourceNamed(name) + ":1.1.0 --root=//prod:prod --root=//prod:tf": 0}
 				if w.usesSync() {
 					w.expectListRefused("prod", name)
+					w.expectMentions(w.lock(codeDifference, "--check", "--base=HEAD"), map[string]int{"1.1.0 → 1.0.0": 1})
 					for advice := range mentions {
 						mentions[advice] = 1
 					}

@@ -1,6 +1,7 @@
 package pin_test
 
 import (
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
@@ -67,11 +68,16 @@ func TestRootsWithRules(t *testing.T) {
 			for _, flags := range []string{"--upgrade", "--upgrade=acme/widget", "--upgrade --root=//app:prod"} {
 				r.lock(flags)
 				r.has("//app:prod", both("1.0.0"))
-				if warnings := r.last.warnings["CheckUpgrade"]; len(warnings) != 1 {
+				if warnings := r.last.warnings["CheckUpgrade"]; len(warnings) != 1 || !strings.Contains(warnings[0], "1.0.0") {
 					r.Errorf("%s warns of %q", flags, warnings)
 				}
 			}
 			r.refuses("--upgrade=acme/widget:1.1.0 --root=//app:prod", errCheckUpgrade)
+			r.root("other", widget) // takes the named version, which is otherwise refused
+			r.lock("--upgrade=acme/widget:1.1.0")
+			if warnings := r.last.warnings["CheckUpgrade"]; len(warnings) != 2 || !strings.Contains(warnings[1], "1.0.0") {
+				r.Errorf("a named version warns of %q", warnings)
+			}
 		},
 		"a syntax error loses no version": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//app:dev")
