@@ -54,8 +54,7 @@ func (p Package) String() string {
 // Distinct returns the packages in the order of the file, each once. Providers come first.
 func Distinct(packages []Package) []Package {
 	return slices.Compact(slices.SortedFunc(slices.Values(packages), func(a, b Package) int {
-		x, _ := provider.ParseVersion(a.Version)
-		y, _ := provider.ParseVersion(b.Version)
-		return cmp.Or(cmp.Compare(a.Module, b.Module), cmp.Compare(a.Provider, b.Provider), x.Compare(y), cmp.Compare(a.Version, b.Version))
+		byPrecedence := provider.CompareVersions(a.Version, b.Version)
+		return cmp.Or(cmp.Compare(a.Module, b.Module), cmp.Compare(a.Provider, b.Provider), byPrecedence, cmp.Compare(a.Version, b.Version))
 	}))
 }

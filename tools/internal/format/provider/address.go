@@ -155,6 +155,16 @@ func ParseHost(given string) (string, error) {
 	return string(host), nil
 }
 
+// ValidAddresses parses sources, and skips the invalid ones.
+func ValidAddresses(sources []string, tool Tool) (all []Address) {
+	for _, source := range sources {
+		if a, err := ParseAddress(source, tool); err == nil {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
 // ImpliedAddress returns the address that a local name without a source means, or the prefix of a resource type.
 // builtIn is true for the provider inside the tool, which has no package.
 func ImpliedAddress(name string, tool Tool) (a Address, builtIn bool, err error) {

@@ -256,7 +256,5 @@ func compareBlocks(a, b Block) int {
 	case a.Version == b.Version:
 		return 0
 	}
-	x, _ := provider.ParseVersion(a.Version) // a commit is no version, and goes by its text
-	y, _ := provider.ParseVersion(b.Version)
-	return cmp.Or(x.Compare(y), cmp.Compare(a.Version, b.Version))
+	return cmp.Or(provider.CompareVersions(a.Version, b.Version), cmp.Compare(a.Version, b.Version)) // a commit is no version, and goes by its text
 }

@@ -98,12 +98,8 @@ func unmatchedSigners(g gathered, c choice) (warnings []string) {
 		return nil
 	}
 	request := g.Lock.Request
-	var providers []provider.Address
-	for source := range providerVersions(pin.EntriesOf(c.manifest, nil)) {
-		if a, err := provider.ParseAddress(source, request.Tool); err == nil {
-			providers = append(providers, a)
-		}
-	}
+	sources := slices.Collect(maps.Keys(providerVersions(pin.EntriesOf(c.manifest, nil))))
+	providers := provider.ValidAddresses(sources, request.Tool)
 	policy, _ := trust.ParsePolicy(request.Policy, request.Tool) // verifying reports an invalid one
 	for _, name := range policy.UnmatchedSigners(providers) {
 		warnings = append(warnings, "tf.download: signers names "+name+", which matches no requirement")

@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // The path of an include is nearly always computed. So a unit with one may get any file above it, and any that is above no unit, as those
@@ -56,11 +57,7 @@ func findShared(t *buildtree.Tree) (shared sharedFiles) {
 
 func (s *sharedFiles) addDeclared(declarations []terragrunt.Declaration, tool provider.Tool) {
 	for _, declaration := range declarations {
-		for _, source := range declaration.Sources {
-			if a, err := provider.ParseAddress(source, tool); err == nil && !slices.Contains(s.declared, a) {
-				s.declared = append(s.declared, a)
-			}
-		}
+		s.declared = xslices.AppendNew(s.declared, provider.ValidAddresses(declaration.Sources, tool)...)
 	}
 }
 

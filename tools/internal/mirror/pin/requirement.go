@@ -132,11 +132,7 @@ func without(a, b []string) []string {
 	return filter(a, func(version string) bool { return !slices.Contains(b, version) })
 }
 
-func compareVersions(a, b string) int {
-	x, _ := provider.ParseVersion(a)
-	y, _ := provider.ParseVersion(b)
-	return x.Compare(y)
-}
+func compareVersions(a, b string) int { return provider.CompareVersions(a, b) }
 
 // highest returns the highest version, allowed or not, or "".
 func highest(versions []string) string {

@@ -84,9 +84,7 @@ func Why(trees []Tree, matches func(source string) bool) []*Usage {
 		})
 	}
 	slices.SortFunc(usages, func(a, b *Usage) int {
-		x, _ := provider.ParseVersion(a.Version)
-		y, _ := provider.ParseVersion(b.Version)
-		return cmp.Or(cmp.Compare(a.Source, b.Source), x.Compare(y))
+		return cmp.Or(cmp.Compare(a.Source, b.Source), provider.CompareVersions(a.Version, b.Version))
 	})
 	return usages
 }

@@ -85,27 +85,17 @@ func (p *Providers) isRequired(a provider.Address) bool {
 
 func (p *Providers) isOverridden(a provider.Address) bool { return slices.Contains(p.Overridden, a) }
 
-// addresses parses provider sources, and skips invalid ones.
-func addresses(sources []string, tool provider.Tool) (all []provider.Address) {
-	for _, text := range sources {
-		if a, err := provider.ParseAddress(text, tool); err == nil {
-			all = append(all, a)
-		}
-	}
-	return all
-}
-
 func overridden(t *target.Root) []provider.Address {
 	sources := tfcli.Reattached(t.Environ.Get(tfcli.ReattachVariable))
 	if installation := cliconfig.Load(t.Tool, cliconfig.ThisSystem(t.Environ)).Installation; installation != nil {
 		sources = append(sources, installation.DevOverrides...)
 	}
-	return addresses(sources, t.Tool)
+	return provider.ValidAddresses(sources, t.Tool)
 }
 
 // StateOnly returns the available providers that a state needs, and the configuration does not.
 func (p *Providers) StateOnly(state tfcli.State) (sources []string) {
-	for _, a := range addresses(state.Providers(), p.t.Tool) {
+	for _, a := range provider.ValidAddresses(state.Providers(), p.t.Tool) {
 		if !p.isRequired(a) && p.offered[a] != nil {
 			sources = append(sources, a.String())
 		}
