@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 
@@ -25,12 +26,10 @@ func isName(text, punctuation string, limit int) bool {
 	if len(characters) == 0 || len(characters) > limit {
 		return false
 	}
-	for _, c := range characters[1:] {
-		if !unicode.In(c, unicode.L, unicode.N, unicode.M) && !strings.ContainsRune(punctuation, c) {
-			return false
-		}
+	isInvalid := func(c rune) bool {
+		return !unicode.In(c, unicode.L, unicode.N, unicode.M) && !strings.ContainsRune(punctuation, c)
 	}
-	return unicode.In(characters[0], unicode.L, unicode.N)
+	return unicode.In(characters[0], unicode.L, unicode.N) && !slices.ContainsFunc(characters[1:], isInvalid)
 }
 
 // platformWords matches a platform in a free-form name. Only a list of systems tells 1.2.3-rc1-linux from 1.2.3-linux-amd64.

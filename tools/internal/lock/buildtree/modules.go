@@ -96,12 +96,9 @@ func describes(t *Tree, d *Directory, r *rule.Rule) bool {
 	if r.Attr("srcs") == nil {
 		return true
 	}
-	for _, src := range r.AttrStrings("srcs") {
-		if !t.HasFile(path.Join(d.Path, src)) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(d.Configuration, func(name string) bool { return !Includes(r.Attr("srcs"), name) })
+	isMissing := func(src string) bool { return !t.HasFile(path.Join(d.Path, src)) }
+	isOmitted := func(name string) bool { return !Includes(r.Attr("srcs"), name) }
+	return !slices.ContainsFunc(r.AttrStrings("srcs"), isMissing) && !slices.ContainsFunc(d.Configuration, isOmitted)
 }
 
 // isClaimed reports whether a hand-written tf_module in a directory above has a file in its srcs.

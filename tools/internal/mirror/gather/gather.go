@@ -5,6 +5,7 @@
 package gather
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,9 +48,7 @@ type Outcome struct {
 
 // Run gathers, and compares the file or writes it.
 func Run(ctx context.Context, j Job) (*Outcome, error) {
-	if j.Options.Base == "" {
-		j.Options.Base = filepath.Dir(j.Out)
-	}
+	j.Options.Base = cmp.Or(j.Options.Base, filepath.Dir(j.Out))
 	writes := j.Out != "" && !j.Check
 	if writes {
 		releaseDir, err := fsutil.LockDir(ctx, filepath.Dir(j.Out), func() { j.Waiting(filepath.Dir(j.Out)) }) // for a run with another cache

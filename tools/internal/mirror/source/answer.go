@@ -29,11 +29,10 @@ var (
 // decode reads the first JSON value of an answer. What follows it does not matter, and neither does the case of names.
 func decode(body []byte, into any) error {
 	err := json.NewDecoder(bytes.NewReader(body)).Decode(into)
-	var mistyped *json.UnmarshalTypeError
-	switch {
+	switch mistyped, isMistyped := errors.AsType[*json.UnmarshalTypeError](err); {
 	case err == nil:
 		return nil
-	case errors.As(err, &mistyped):
+	case isMistyped:
 		// Since Go 1.27, the path has the server's spelling and keys.
 		return fmt.Errorf("an unexpected JSON type in the field %s", printable.Quote(strings.ToLower(mistyped.Field), 100))
 	case client.IsPage(body):

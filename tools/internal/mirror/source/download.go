@@ -121,11 +121,10 @@ func packageError(ctx context.Context, q question, err error) error {
 
 // fileError gives a failed request for a file its kind. Other errors stay as they are.
 func fileError(ctx context.Context, err error) error {
-	var refused *client.Error
-	switch {
+	switch refused, isRefused := errors.AsType[*client.Error](err); {
 	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
-	case !errors.As(err, &refused):
+	case !isRefused:
 		return err
 	}
 	kind := fact.BadResponse

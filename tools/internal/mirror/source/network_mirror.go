@@ -153,11 +153,10 @@ func (m *networkMirror) locate(ctx context.Context, q question) (*Package, error
 		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s (see %s)", m.name, q, document.answer.endpoint)
 	}
 	pkg, err := m.readArchive(ctx, q, document, archive)
-	var known *fact.Error
-	switch {
+	switch _, isKnown := errors.AsType[*fact.Error](err); {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case err != nil && !errors.As(err, &known):
+	case err != nil && !isKnown:
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s for %s with %w",
 			m.name, document.answer.endpoint, q.platform, m.block.Hide(err))
 	}
@@ -223,9 +222,8 @@ func (m *networkMirror) hash(ctx context.Context, pkg *Package, listed []provide
 	defer os.RemoveAll(dir)
 	archive, err := pkg.fetch(ctx, dir, "", func(int64, int64) {})
 	if err != nil {
-		var request *client.Error
 		kind := fact.BadResponse // of a missing archive; with NotFound the next source would be asked
-		if errors.As(err, &request) && request.Status != http.StatusNotFound {
+		if request, ok := errors.AsType[*client.Error](err); ok && request.Status != http.StatusNotFound {
 			kind = fact.KindOf(fileError(ctx, err))
 		}
 		return "", fact.Errorf(kind, "%s lists no sha256, and downloading the archive to compute it failed: %w", m.name, err)

@@ -109,9 +109,8 @@ func (e *Error) Error() string {
 
 // describe returns the text of a cause, which may hold text from outside, such as the names in a certificate.
 func describe(err error) string {
-	var f finalError
-	switch {
-	case errors.As(err, &f):
+	switch f, isKnown := errors.AsType[finalError](err); {
+	case isKnown:
 		return string(f)
 	case strings.Contains(err.Error(), "malformed "): // Go quotes what arrived
 		return "malformed HTTP response"

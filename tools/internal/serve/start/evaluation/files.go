@@ -1,6 +1,7 @@
 package evaluation
 
 import (
+	"cmp"
 	"os"
 	"path"
 	"path/filepath"
@@ -90,10 +91,7 @@ func parseLabel(text string) (label, error) {
 	if match == nil {
 		return "", unsupported("the label %s", text)
 	}
-	pkg, target := match[1], match[2]
-	if target == "" {
-		target = path.Base(pkg)
-	}
+	pkg, target := match[1], cmp.Or(match[2], path.Base(match[1]))
 	if name := strings.TrimPrefix(pkg+"/"+target, "/"); name != path.Clean(name) || !filepath.IsLocal(name) {
 		return "", unsupported("the label %s", text)
 	}

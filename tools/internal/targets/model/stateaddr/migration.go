@@ -1,6 +1,7 @@
 package stateaddr
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -62,10 +63,7 @@ func Reach(reference, checkout string) (b tfcli.Backend, workspace string, err e
 		return b, "", fmt.Errorf("invalid state address: expected a backend's type and the location that plan prints, such as %s",
 			"s3:BUCKET/KEY or local:stacks/db/prod.tfstate")
 	}
-	workspace = settings.Text("workspace")
-	if workspace == "" {
-		workspace = tfcli.DefaultWorkspace
-	}
+	workspace = cmp.Or(settings.Text("workspace"), tfcli.DefaultWorkspace)
 	delete(settings, "workspace")
 	b = tfcli.Backend{Type: kind, Config: settings}
 	switch {
