@@ -316,7 +316,6 @@ type Lock struct {
 	IsWritten   bool // by the lock target, which has lock_files
 	IsUntracked bool // other checkouts do not have it
 	IsIgnored   bool // by Git, so they never will
-	IsCompared  bool // a tf_requirements_test derives the directory's entries from it
 	IsEmpty     bool // it is the user's, and has no providers yet
 	IsLinked    bool // another directory has the same file, through a symbolic link
 	IsForeign   bool // it is that of a template in a Git submodule, at which the patterns stop

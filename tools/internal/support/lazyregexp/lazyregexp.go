@@ -71,6 +71,4 @@ func (r *Regexp) ReplaceAllStringFunc(src string, replace func(string) string) s
 	return r.compiled().ReplaceAllStringFunc(src, replace)
 }
 
-func (r *Regexp) Split(s string, n int) []string { return r.compiled().Split(s, n) }
-
 func (r *Regexp) SubexpNames() []string { return r.compiled().SubexpNames() }

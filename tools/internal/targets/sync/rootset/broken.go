@@ -36,8 +36,7 @@ func missingValues(t *buildtree.Tree, r *Root) string {
 		return ""
 	}
 	for _, attribute := range []string{varFiles, backendFiles} {
-		labels, _ := r.fileLabels(t, attribute)
-		for _, text := range labels {
+		for _, text := range r.fileLabels(t, attribute) {
 			dir, name := r.pkg.SplitLabel(text)
 			isTarget := t.Dir(dir) != nil && t.Dir(dir).HasTarget(name)
 			file := path.Join(dir, name)

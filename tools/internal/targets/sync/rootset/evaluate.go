@@ -9,18 +9,16 @@ import (
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 )
 
-// fileLabels returns the labels in an attribute of a root, and whether these are all.
-func (r *Root) fileLabels(t *buildtree.Tree, attribute string) (labels []string, isComplete bool) {
-	head, tail := buildtree.SplitSum(r.Attribute(t, attribute))
-	if tail == nil {
-		return nil, head == nil
-	}
-	for _, e := range tail.List {
-		if text, ok := e.(*build.StringExpr); ok {
-			labels = append(labels, text.Value)
+// fileLabels returns the labels that an attribute of a root lists literally.
+func (r *Root) fileLabels(t *buildtree.Tree, attribute string) (labels []string) {
+	if _, tail := buildtree.SplitSum(r.Attribute(t, attribute)); tail != nil {
+		for _, e := range tail.List {
+			if text, ok := e.(*build.StringExpr); ok {
+				labels = append(labels, text.Value)
+			}
 		}
 	}
-	return labels, head == nil && len(labels) == len(tail.List)
+	return labels
 }
 
 // Describe returns a root as it is going to be written.

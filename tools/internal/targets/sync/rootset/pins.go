@@ -106,12 +106,9 @@ func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *c
 			gone[e.Module] = append(gone[e.Module], tfversions.TargetName(e.Module, e.Label))
 		}
 	}
-	isCompared := slices.ContainsFunc(s.tree.All, func(d *buildtree.Directory) bool {
-		return len(d.RulesOf(buildtree.RequirementsTestKind)) > 0
-	})
 	for _, d := range s.Modules {
 		isIgnored := s.tree.IsIgnored(path.Join(d.Path, buildtree.DependencyLock))
-		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored, IsCompared: isCompared}
+		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored}
 		own := describe("", d, d, cmp.Or(d.ModuleRules...))
 		if d.ModuleName != "" {
 			own.Label = d.Label(d.ModuleName)

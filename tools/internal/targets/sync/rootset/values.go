@@ -16,8 +16,7 @@ func (s *Set) exportValues() map[string]bool {
 	used := map[string]bool{}
 	for _, r := range s.All {
 		for _, attribute := range []string{varFiles, backendFiles} {
-			labels, _ := r.fileLabels(s.tree, attribute)
-			for _, text := range labels {
+			for _, text := range r.fileLabels(s.tree, attribute) {
 				if file := s.export(r, attribute, text); file != "" {
 					used[file] = true
 				}
