@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Placeholders.
@@ -74,10 +75,6 @@ func (x expansion) directory(placeholder string) string {
 // namelessPlaceholder returns a placeholder that would put "." into the address of a state or into a variable, or "". In a path,
 // "." is harmless, and it is what {path} means beside the directive.
 func (x expansion) namelessPlaceholder() string {
-	for _, placeholder := range directoryPlaceholder.FindAllString(fmt.Sprint(x.Workspace, x.Variables, x.BackendConfig), -1) {
-		if placeholder != dirPath && x.directory(placeholder) == "." {
-			return placeholder
-		}
-	}
-	return ""
+	placeholders := directoryPlaceholder.FindAllString(fmt.Sprint(x.Workspace, x.Variables, x.BackendConfig), -1)
+	return xslices.Find(placeholders, func(placeholder string) bool { return placeholder != dirPath && x.directory(placeholder) == "." })
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Merge resolves a conflict. For each directory, source and call, the side that has changed the version wins, even with a downgrade. If
@@ -93,12 +95,7 @@ func mergeCalls(base, ours, theirs Blocks) (merged Blocks) {
 
 // at returns the block of a call among those of its source. It is zero if there is none.
 func (all Blocks) at(site string) Block {
-	for _, b := range all {
-		if len(all) == 1 || b.Names(site) {
-			return b
-		}
-	}
-	return Block{}
+	return xslices.Find(all, func(b Block) bool { return len(all) == 1 || b.Names(site) })
 }
 
 // followRenames gives the sections that one side has renamed their new names in the base and on the other side.

@@ -13,6 +13,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Mistake is a comment that misses a directive.
@@ -221,10 +222,7 @@ func nearest(name string) string {
 			return directive
 		}
 	}
-	if i := slices.IndexFunc(Shared, func(directive string) bool { return Resembles(name, directive) }); i >= 0 {
-		return Shared[i]
-	}
-	return ""
+	return xslices.Find(Shared, func(directive string) bool { return Resembles(name, directive) })
 }
 
 // Resembles allows one wrong letter, and two if they are swapped or the word is long. The second never turns include into exclude.

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // The name of the Gazelle language, and the kinds of rules that sync writes.
@@ -31,11 +33,7 @@ var Kinds = map[string]rule.KindInfo{
 }
 
 func merging(attributes ...string) rule.KindInfo {
-	info := rule.KindInfo{MergeableAttrs: map[string]bool{}, NonEmptyAttrs: map[string]bool{"srcs": true}}
-	for _, name := range attributes {
-		info.MergeableAttrs[name] = true
-	}
-	return info
+	return rule.KindInfo{MergeableAttrs: xslices.Set(attributes), NonEmptyAttrs: map[string]bool{"srcs": true}}
 }
 
 // DefsLabel returns the file that rules are loaded from.

@@ -47,12 +47,9 @@ func (d *Directory) AllRules() []*rule.Rule {
 
 // RulesOf returns the top-level rules of a kind, except those with a computed name.
 func (d *Directory) RulesOf(kind string) (rules []*rule.Rule) {
-	for _, r := range d.AllRules() {
-		if d.IsKind(r.Kind(), kind) && (r.Name() != "" || kind == "exports_files") {
-			rules = append(rules, r)
-		}
-	}
-	return rules
+	return xslices.Filter(d.AllRules(), func(r *rule.Rule) bool {
+		return d.IsKind(r.Kind(), kind) && (r.Name() != "" || kind == "exports_files")
+	})
 }
 
 // HasTarget reports whether an existing rule or output has a name.

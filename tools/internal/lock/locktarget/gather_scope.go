@@ -54,11 +54,7 @@ func parseRequirements(co checkout, paths, lockFiles []string) (r requirements) 
 
 // inWorkspace returns the patterns and paths relative to the workspace.
 func (r requirements) inWorkspace(co checkout) buildtree.Requirements {
-	relative := buildtree.Requirements{Patterns: r.patterns}
-	for _, name := range r.paths {
-		relative.Paths = append(relative.Paths, co.relative(name))
-	}
-	return relative
+	return buildtree.Requirements{Patterns: r.patterns, Paths: xslices.Map(r.paths, co.relative)}
 }
 
 // scope is what a run chooses versions for.

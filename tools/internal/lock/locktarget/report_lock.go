@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // LockReport is the result of the lock target.
@@ -204,9 +205,7 @@ func (r *LockReport) WriteJSON(w io.Writer) error {
 	}
 	for _, d := range r.Differences {
 		shown := verifier.Difference{File: printable.Line(d.File), Name: printable.Line(d.Name)}
-		for _, line := range d.Lines {
-			shown.Lines = append(shown.Lines, printable.Line(line))
-		}
+		shown.Lines = xslices.Map(d.Lines, printable.Line)
 		out.Differences = append(out.Differences, shown)
 	}
 	return fact.Write(w, out)

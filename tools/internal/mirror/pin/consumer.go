@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Consumer is what has versions: a directory, a root module or a Terragrunt unit. Each kind has a constructor, and other packages only read
@@ -215,12 +216,9 @@ func (c *Consumer) isFixedByComment(r Requirement, tool provider.Tool) bool {
 // only the packages that a rule lists, so the directory could not run another commit.
 func (c *Consumer) fixedByComment(branch string) *Consumer {
 	isOfBranch := func(name string) bool { return module.WithoutCommit(name) == branch }
-	for _, holder := range c.withRoots() {
-		if holder.HasKeepComment || slices.ContainsFunc(holder.WithKeepComment.Modules, isOfBranch) {
-			return holder
-		}
-	}
-	return nil
+	return xslices.Find(c.withRoots(), func(holder *Consumer) bool {
+		return holder.HasKeepComment || slices.ContainsFunc(holder.WithKeepComment.Modules, isOfBranch)
+	})
 }
 
 // follows reports whether c is a root that uses the versions of its directory.

@@ -197,10 +197,7 @@ func (r Requirement) Selected(facts fact.Facts) string {
 }
 
 func (r Requirement) firstAllowed(versions []string) string {
-	if i := slices.IndexFunc(versions, r.Allows); i >= 0 {
-		return versions[i]
-	}
-	return ""
+	return xslices.Find(versions, r.Allows)
 }
 
 // parseKey reverses Key.

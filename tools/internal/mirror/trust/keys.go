@@ -15,6 +15,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // OpenPGP packet tags.
@@ -209,11 +210,7 @@ func (r *ring) add(k *ringKey) {
 
 // find returns the key with a fingerprint, or nil.
 func (r *ring) find(fingerprint string) *ringKey {
-	i := slices.IndexFunc(r.keys, func(k *ringKey) bool { return k.fingerprint == fingerprint })
-	if i < 0 {
-		return nil
-	}
-	return r.keys[i]
+	return xslices.Find(r.keys, func(k *ringKey) bool { return k.fingerprint == fingerprint })
 }
 
 // public returns the part that is the primary key or subkey with an id, nil if the key has none.

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/tool"
 	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Rule: a failure belongs to one version or one call, and not to its whole source. A provider's version has failed if any configured
@@ -151,10 +152,5 @@ func (found findings) selections() (entries []pin.Entry) {
 // release returns a version of a provider, or nil if no entry selects it.
 func (found findings) release(a provider.Address, version string) *resolve.Release {
 	v, _ := provider.ParseVersion(version)
-	for _, release := range found.Releases {
-		if release.Source == a && release.Version == v {
-			return release
-		}
-	}
-	return nil
+	return xslices.Find(found.Releases, func(release *resolve.Release) bool { return release.Source == a && release.Version == v })
 }

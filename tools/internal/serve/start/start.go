@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Command is a short command.
@@ -131,10 +132,5 @@ func (c Command) isQuick() bool {
 }
 
 func (c Command) subcommand() string {
-	for _, arg := range c.Command[1:] {
-		if !strings.HasPrefix(arg, "-chdir=") {
-			return arg
-		}
-	}
-	return ""
+	return xslices.Find(c.Command[1:], func(arg string) bool { return !strings.HasPrefix(arg, "-chdir=") })
 }

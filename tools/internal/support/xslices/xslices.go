@@ -21,6 +21,14 @@ func Filter[T any](all []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
+// Find returns the first element for which a function is true, or the zero value.
+func Find[T any](all []T, is func(T) bool) (found T) {
+	if i := slices.IndexFunc(all, is); i >= 0 {
+		return all[i]
+	}
+	return found
+}
+
 // AppendNew is append for the elements that the list does not have yet.
 func AppendNew[T comparable](list []T, elements ...T) []T {
 	for _, element := range elements {
@@ -38,4 +46,17 @@ func Set[T comparable](all []T) map[T]bool {
 		set[element] = true
 	}
 	return set
+}
+
+// Reachable returns some nodes and all that edges lead to from them, each once, the nearest first.
+func Reachable[T comparable](edges map[T][]T, start ...T) (reached []T) {
+	isReached := map[T]bool{}
+	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
+		if node := queue[0]; !isReached[node] {
+			isReached[node] = true
+			reached = append(reached, node)
+			queue = append(queue, edges[node]...)
+		}
+	}
+	return reached
 }

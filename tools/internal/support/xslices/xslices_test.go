@@ -17,6 +17,12 @@ func TestResults(t *testing.T) {
 	if got := Filter(numbers, isOdd); !slices.Equal(got, []int{3, 1, 3}) || numbers[1] != 2 {
 		t.Errorf("Filter: %v, of %v", got, numbers)
 	}
+	if got, none := Find(numbers[1:], isOdd), Find([]int{2}, isOdd); got != 1 || none != 0 {
+		t.Errorf("Find: %v and %v", got, none)
+	}
+	if got := Reachable(map[int][]int{1: {2, 3}, 2: {4, 1}, 5: {1}}, 1); !slices.Equal(got, []int{1, 2, 3, 4}) {
+		t.Errorf("Reachable: %v", got)
+	}
 	if got := AppendNew([]int{2}, numbers...); !slices.Equal(got, []int{2, 3, 1}) {
 		t.Errorf("AppendNew: %v", got)
 	}

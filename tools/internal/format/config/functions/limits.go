@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // maxSize is that of the largest value that is evaluated. Each value in a collection counts, and so do every bytesPerUnit of a string.
@@ -168,11 +169,9 @@ func intercept(f function.Function, call func(args []cty.Value) (cty.Value, erro
 		return function.Parameter{Name: p.Name, Type: p.Type, AllowNull: true, AllowUnknown: true, AllowDynamicType: true}
 	}
 	spec := &function.Spec{
-		Type: function.StaticReturnType(cty.DynamicPseudoType),
-		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) { return call(args) },
-	}
-	for _, p := range f.Params() {
-		spec.Params = append(spec.Params, passOn(p))
+		Params: xslices.Map(f.Params(), passOn),
+		Type:   function.StaticReturnType(cty.DynamicPseudoType),
+		Impl:   func(args []cty.Value, _ cty.Type) (cty.Value, error) { return call(args) },
 	}
 	if p := f.VarParam(); p != nil {
 		spec.VarParam = new(passOn(*p))

@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Reader serves one command, and reads each file once. Directories are relative to the workspace, and may lie outside it. The empty
@@ -126,9 +127,7 @@ func (r *Reader) indexFormer() (*former.Index, error) {
 		return nil, err
 	}
 	lock := former.Lock{Items: file.Items, Dir: path.Dir(r.mirror.MirrorJSON), Tool: r.tool}
-	for _, s := range r.mirror.Selected {
-		lock.Entries = append(lock.Entries, s.Entry())
-	}
+	lock.Entries = xslices.Map(r.mirror.Selected, stage.Selection.Entry)
 	for _, pkg := range r.mirror.Modules {
 		for _, constraint := range pkg.Constraints {
 			required := pin.Requirement{Kind: pin.Module, Source: pkg.Source, Constraint: constraint}

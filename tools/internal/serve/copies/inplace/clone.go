@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Clone says of each file of the commit that was downloaded into a copy whether it is still unchanged. That tells the files of a commit
@@ -27,10 +28,7 @@ func ReadClone(ctx context.Context, dir string) Clone {
 	if err != nil {
 		return nil
 	}
-	files := Clone{}
-	for _, name := range git.SplitNul(committed) {
-		files[name] = true
-	}
+	files := Clone(xslices.Set(git.SplitNul(committed)))
 	for _, name := range git.SplitNul(changed) {
 		files[name] = false
 	}

@@ -23,6 +23,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // ErrStateAtRisk stops Terragrunt before it downloads over a copy that cannot be filled.
@@ -186,7 +187,7 @@ func (c Cache) unitsOf(command Command, dependenciesOf func(terragrunt.Unit) []t
 		return g
 	}))
 	units, g := c.readUnits(evaluator, selected, dependenciesOf)
-	if len(selected) < len(all) && slices.Contains(g.reachedFrom(selected), unknownUnit) { // which may be any of the others
+	if len(selected) < len(all) && slices.Contains(xslices.Reachable(g, selected...), unknownUnit) { // which may be any of the others
 		units, _ = c.readUnits(evaluator, all, dependenciesOf)
 	}
 	return units

@@ -264,25 +264,14 @@ func (g graph) around(t term, top string) (dirs []string) {
 		}
 	}
 	if t.addsDependents {
-		dirs = dependents.reachedFrom(append(slices.Clip(targets), unknownUnit))
+		dirs = xslices.Reachable(dependents, append(slices.Clip(targets), unknownUnit)...)
 	}
 	if t.addsDependencies {
-		reached := g.reachedFrom(targets)
+		reached := xslices.Reachable(g, targets...)
 		if slices.Contains(reached, unknownUnit) {
 			return slices.Collect(maps.Keys(g))
 		}
 		dirs = append(dirs, reached...)
 	}
 	return dirs
-}
-
-func (g graph) reachedFrom(pending []string) []string {
-	isReached := map[string]bool{}
-	for pending = slices.Clone(pending); len(pending) > 0; pending = pending[1:] {
-		if !isReached[pending[0]] {
-			isReached[pending[0]] = true
-			pending = append(pending, g[pending[0]]...)
-		}
-	}
-	return slices.Collect(maps.Keys(isReached))
 }

@@ -54,9 +54,7 @@ func Resolve(roots []*deployment.Evaluated) (links []Link, unresolved []Unresolv
 			slices.Sort(labels)
 			labels = slices.Compact(labels)
 			u := Unresolved{Reference: r, Reader: e.Label, IsStatic: len(addresses) > 0}
-			for _, a := range addresses {
-				u.Locations = append(u.Locations, a.Location)
-			}
+			u.Locations = xslices.Map(addresses, func(a stateaddr.Address) string { return a.Location })
 			switch {
 			case slices.Contains(labels, e.Label):
 				continue

@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // generated returns the value that the directive gives to an attribute, nil for none.
@@ -145,11 +146,7 @@ func (r *Root) mark(t *buildtree.Tree) environment.Mark {
 		return mark
 	}
 	mark := environment.Mark{Target: r.Environment.Target, ShortForm: r.pkg.Settings().ShortForm}
-	for _, name := range environmentAttributes {
-		if r.generated(t, name) != nil {
-			mark.Attributes = append(mark.Attributes, name)
-		}
-	}
+	mark.Attributes = xslices.Filter(environmentAttributes, func(name string) bool { return r.generated(t, name) != nil })
 	return mark
 }
 

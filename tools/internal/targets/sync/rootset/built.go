@@ -54,9 +54,7 @@ func (p packageLister) listBuilt(d *Dir, r *rule.Rule, c *config.Directory, reta
 		}
 		delete(required, d.Absolute(text))
 	}
-	for text := range required {
-		values = append(values, text)
-	}
+	values = slices.AppendSeq(values, maps.Keys(required))
 	d.MergeList(r, builtAttribute, values)
 }
 

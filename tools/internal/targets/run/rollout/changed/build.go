@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
@@ -87,10 +88,6 @@ func (c *Change) sharedDefinition(dir string) string {
 
 // rootDefinition returns the BUILD file of a root if the root's own rule has changed.
 func (c *Change) rootDefinition(label string) string {
-	for _, file := range buildFiles(path.Join(c.workspace, graph.Package(label))) {
-		if c.edits[file][bazellabel.Name(label)] {
-			return file
-		}
-	}
-	return ""
+	files := buildFiles(path.Join(c.workspace, graph.Package(label)))
+	return xslices.Find(files, func(file string) bool { return c.edits[file][bazellabel.Name(label)] })
 }

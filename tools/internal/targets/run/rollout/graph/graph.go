@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/bazelbuild/buildtools/labels"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Kinds of rules.
@@ -41,10 +43,7 @@ type Entry struct{ Key, Value string }
 
 // Attribute returns an attribute, which is empty if it is not set.
 func (r *Rule) Attribute(name string) Attribute {
-	if i := slices.IndexFunc(r.Attributes, func(a Attribute) bool { return a.Name == name }); i >= 0 {
-		return r.Attributes[i]
-	}
-	return Attribute{}
+	return xslices.Find(r.Attributes, func(a Attribute) bool { return a.Name == name })
 }
 
 // IsRoot reports whether a rule, which may be nil, is a root module.

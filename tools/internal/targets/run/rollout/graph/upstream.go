@@ -1,6 +1,6 @@
 package graph
 
-import "slices"
+import "rules_tf_mirror/tools/internal/support/xslices"
 
 // Upstream has, by the label of a root, the roots that it depends on directly, whether they are selected or not.
 type Upstream map[string][]string
@@ -24,11 +24,5 @@ func (g *Graph) Upstream(labels []string) Upstream {
 
 // Transitive returns all roots before one, the nearest first.
 func (u Upstream) Transitive(label string) (labels []string) {
-	seen := map[string]bool{}
-	for queue := slices.Clone(u[label]); len(queue) > 0; queue = queue[1:] {
-		if next := queue[0]; !seen[next] {
-			seen[next], labels, queue = true, append(labels, next), append(queue, u[next]...)
-		}
-	}
-	return labels
+	return xslices.Reachable(u, u[label]...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/terminal"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
@@ -123,10 +124,7 @@ func (r *Rollout) Summary() summary.Summary {
 
 // selected returns the root with a label, or nil if it is not selected.
 func (r *Rollout) selected(label string) *Root {
-	if i := slices.IndexFunc(r.Roots, func(root *Root) bool { return root.Label == label }); i >= 0 {
-		return r.Roots[i]
-	}
-	return nil
+	return xslices.Find(r.Roots, func(root *Root) bool { return root.Label == label })
 }
 
 // predecessors returns the roots that must be settled before one is applied.

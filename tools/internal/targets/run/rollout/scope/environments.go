@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
@@ -20,12 +21,9 @@ func (s *Selection) checkout() environment.Checkout { return environment.Checkou
 
 // replaced returns the selected roots that stand beside generated environments. Only the BUILD file has the comments that tell.
 func (s *Selection) replaced() (labels []string) {
-	for _, label := range s.Labels {
-		if s.checkout().IsReplaced(bazellabel.Package(label), bazellabel.Name(label)) {
-			labels = append(labels, label)
-		}
-	}
-	return labels
+	return xslices.Filter(s.Labels, func(label string) bool {
+		return s.checkout().IsReplaced(bazellabel.Package(label), bazellabel.Name(label))
+	})
 }
 
 // IsRetired reports whether a root was generated for an environment that no directive describes any more.
