@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -179,8 +180,4 @@ func ofRoots(retained map[string][]string) map[string][]string {
 }
 
 // distinct returns the values of lists in order, each once, and never nil.
-func distinct(lists ...[]string) []string {
-	values := append([]string{}, slices.Concat(lists...)...)
-	slices.Sort(values)
-	return slices.Compact(values)
-}
+func distinct(lists ...[]string) []string { return buildtree.Sorted(slices.Concat(lists...)) }

@@ -100,7 +100,7 @@ func (o orderer) infer() {
 	cyclic = append(cyclic, order.Extend(added)...)
 	if len(cyclic) > 0 {
 		o.findings.Warn("these references form a cycle, so sync does not order them: %s. Write after by hand for the one that matters, "+
-			"and mark the other root's after with `# keep`", o.findings.List(describeLinks(cyclic)))
+			"and mark the other root's after with `# keep`", o.findings.List(xslices.Map(cyclic, statelink.Link.String)))
 	}
 	doubtful := o.doubtfulLinks(earlier, unresolved)
 	cyclic = append(cyclic, order.Extend(doubtful)...)
@@ -187,10 +187,6 @@ func (o orderer) applyOrder(links []statelink.Link) {
 			upstream.viewers = append(upstream.viewers, reader.pkg.Pkg())
 		}
 	}
-}
-
-func describeLinks(links []statelink.Link) (texts []string) {
-	return xslices.Map(links, statelink.Link.String)
 }
 
 // reportReaders warns about unresolved references, and names the readers that no directive covers in one message.

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,17 +52,16 @@ func (root *Root) needsExplanation() bool {
 	return root.Former != nil && !root.Former.Uncertain && !slices.Contains(root.plan.Explained, root.Former.Location())
 }
 
+// assumedCounts returns those of the plan. A speculative plan whose text cannot be read may add anything.
+func (root *Root) assumedCounts() tfcli.Counts { return *cmp.Or(root.Counts, &tfcli.Counts{Add: 1}) }
+
 // checkRelocation fails a root that has just been planned, if it has exchanged states with another. It returns the explanation.
 func (r *Rollout) checkRelocation(root *Root) (log string) {
 	isExchanged := root.Former != nil && (root.Former.Holder != "" || root.Former.TakenFrom != "")
 	if !isExchanged || !root.plan.Changes || r.Destroys {
 		return ""
 	}
-	counts := tfcli.Counts{Add: 1} // a speculative plan whose text cannot be read may add anything
-	if root.Counts != nil {
-		counts = *root.Counts
-	}
-	found := hazardOf(*root.Former, root.plan.Record.Prior, counts)
+	found := hazardOf(*root.Former, root.plan.Record.Prior, root.assumedCounts())
 	if found == noHazard {
 		return ""
 	}

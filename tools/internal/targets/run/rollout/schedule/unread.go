@@ -3,7 +3,6 @@ package schedule
 import (
 	"fmt"
 
-	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
@@ -14,11 +13,7 @@ func (r *Rollout) checkUnread(root *Root) (log string) {
 	if !root.FormerUnknown || !root.plan.Changes || r.Destroys {
 		return ""
 	}
-	counts := tfcli.Counts{Add: 1} // as in checkRelocation
-	if root.Counts != nil {
-		counts = *root.Counts
-	}
-	if hazardOf(deployment.Relocation{}, root.plan.Record.Prior, counts) == noHazard {
+	if hazardOf(deployment.Relocation{}, root.plan.Record.Prior, root.assumedCounts()) == noHazard {
 		return ""
 	}
 	root.discardPlan()
