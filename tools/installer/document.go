@@ -12,6 +12,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // document is a text file of the workspace, edited in memory. What no edit touches keeps its bytes.
@@ -72,10 +73,8 @@ func (d *document) ensureLine(line string) { d.ensureLineAt(line, len(d.text)) }
 
 // ensureLineAt is ensureLine for an offset, which is the start of a line or the end of the document.
 func (d *document) ensureLineAt(line string, offset int) {
-	for existing := range strings.Lines(d.text) {
-		if d.significant(existing) == line {
-			return
-		}
+	if xslices.Any(strings.Lines(d.text), func(existing string) bool { return d.significant(existing) == line }) {
+		return
 	}
 	if offset < len(d.text) {
 		d.splice(offset, offset, line+"\n")

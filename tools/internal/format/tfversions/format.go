@@ -157,10 +157,6 @@ func (r *Record) SaysAlike(other *Record) bool {
 
 // HasRival reports whether a conflict is still undecided, which the text of the file cannot express.
 func (f File) HasRival() bool {
-	for _, r := range f {
-		if slices.ContainsFunc(r.Parts(), func(b Block) bool { return b.Rival != "" }) {
-			return true
-		}
-	}
-	return false
+	hasRival := func(b Block) bool { return b.Rival != "" }
+	return xslices.Any(maps.Values(f), func(r *Record) bool { return slices.ContainsFunc(r.Parts(), hasRival) })
 }

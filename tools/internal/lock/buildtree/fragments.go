@@ -1,6 +1,7 @@
 package buildtree
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // A fragment is a configuration file that is only loaded in other directories: Terragrunt copies it there, or they link to it. A directory
@@ -128,10 +130,5 @@ func needsOthers(t *Tree, d *Directory, linkers []*Directory) bool {
 	isRequiredThere := func(a provider.Address) bool {
 		return slices.ContainsFunc(others, func(other *config.Directory) bool { return len(other.Wants[a]) > 0 || len(other.Errors) > 0 })
 	}
-	for a := range own.Constraints {
-		if !isRequiredThere(a) {
-			return true
-		}
-	}
-	return false
+	return xslices.Any(maps.Keys(own.Constraints), func(a provider.Address) bool { return !isRequiredThere(a) })
 }

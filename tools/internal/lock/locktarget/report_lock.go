@@ -168,12 +168,8 @@ func isFirstLock(g gathered) bool {
 	if g.Lock.IsJustRecorded {
 		before, _ = g.headFacts() // there may be no commit
 	}
-	for key := range before {
-		if fact.ParseKey(key).Topic == fact.VerifiedTopic {
-			return false
-		}
-	}
-	return g.hasFacts
+	isVerified := func(key string) bool { return fact.ParseKey(key).Topic == fact.VerifiedTopic }
+	return g.hasFacts && !xslices.Any(maps.Keys(before), isVerified)
 }
 
 // LockJSON is the output of `lock --json`.

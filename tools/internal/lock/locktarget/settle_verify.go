@@ -2,6 +2,7 @@ package locktarget
 
 import (
 	"cmp"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shell"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // missingPackages returns facts that mark each platform as unavailable, for the provider versions that have failed for lack of a package.
@@ -198,12 +200,7 @@ func isUnverified(c choice, facts fact.Facts) bool {
 	if c.plan.Merge == nil || c.isPartial {
 		return false
 	}
-	for key := range facts {
-		if namesVersion(fact.ParseKey(key)) && !needed[key] {
-			return true
-		}
-	}
-	return false
+	return xslices.Any(maps.Keys(facts), func(key string) bool { return namesVersion(fact.ParseKey(key)) && !needed[key] })
 }
 
 // namesVersion reports whether a fact selects a version, or says that it is verified.

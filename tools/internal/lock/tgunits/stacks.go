@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // stacks is what the stack files of a tree generate. Its paths are relative to the workspace.
@@ -133,12 +134,9 @@ func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Di
 
 // hasRecordedStack reports whether a stack is locked where it stands, even if a typo hides all its units. It stays so when others copy it.
 func (o Options) hasRecordedStack(t *buildtree.Tree, dir string, stack terragrunt.Stack) bool {
-	for file := range o.recorded {
-		if strings.HasPrefix(file, path.Join(dir, terragrunt.StackDir)+"/") {
-			return true
-		}
-	}
-	return slices.ContainsFunc(stack.Units, func(u terragrunt.StackUnit) bool { return o.hasRecorded(fsutil.Relative(t.Top, u.Dir)) })
+	isGenerated := func(file string) bool { return strings.HasPrefix(file, path.Join(dir, terragrunt.StackDir)+"/") }
+	isRecorded := func(u terragrunt.StackUnit) bool { return o.hasRecorded(fsutil.Relative(t.Top, u.Dir)) }
+	return xslices.Any(maps.Keys(o.recorded), isGenerated) || slices.ContainsFunc(stack.Units, isRecorded)
 }
 
 // add notes the units of the stack file in a directory, and returns why others are missing.

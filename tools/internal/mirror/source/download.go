@@ -121,10 +121,11 @@ func packageError(ctx context.Context, q question, err error) error {
 
 // fileError gives a failed request for a file its kind. Other errors stay as they are.
 func fileError(ctx context.Context, err error) error {
-	switch refused, isRefused := errors.AsType[*client.Error](err); {
+	var refused *client.Error
+	switch {
 	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
-	case !isRefused:
+	case !errors.As(err, &refused):
 		return err
 	}
 	kind := fact.BadResponse

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Rule: a check passes if each fact in the working tree equals the wanted fact (see wanted.go). The main exception is a check with a base:
@@ -233,10 +234,5 @@ func isOrphanedHash(about fact.Key, recorded fact.Facts) bool {
 		return false
 	}
 	about.Topic = fact.VerifiedTopic
-	for key := range recorded {
-		if fact.ParseKey(key) == about {
-			return false
-		}
-	}
-	return true
+	return !xslices.Any(maps.Keys(recorded), func(key string) bool { return fact.ParseKey(key) == about })
 }

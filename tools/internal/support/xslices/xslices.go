@@ -1,7 +1,10 @@
 // Package xslices has the functions on lists that package slices lacks. An empty result is nil, like a list that nothing was appended to.
 package xslices
 
-import "slices"
+import (
+	"iter"
+	"slices"
+)
 
 // Map returns what a function makes of each element.
 func Map[T, R any](all []T, convert func(T) R) (converted []R) {
@@ -27,6 +30,16 @@ func Find[T any](all []T, is func(T) bool) (found T) {
 		return all[i]
 	}
 	return found
+}
+
+// Any is slices.ContainsFunc for a sequence, such as the keys of a map.
+func Any[T any](all iter.Seq[T], is func(T) bool) bool {
+	for element := range all {
+		if is(element) {
+			return true
+		}
+	}
+	return false
 }
 
 // AppendNew is append for the elements that the list does not have yet.

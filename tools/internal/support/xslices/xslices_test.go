@@ -23,6 +23,9 @@ func TestResults(t *testing.T) {
 	if got := Reachable(map[int][]int{1: {2, 3}, 2: {4, 1}, 5: {1}}, 1); !slices.Equal(got, []int{1, 2, 3, 4}) {
 		t.Errorf("Reachable: %v", got)
 	}
+	if !Any(slices.Values([]int{2, 1}), isOdd) || Any(slices.Values([]int{2}), isOdd) {
+		t.Error("Any must be true exactly if an element is odd")
+	}
 	if got := AppendNew([]int{2}, numbers...); !slices.Equal(got, []int{2, 3, 1}) {
 		t.Errorf("AppendNew: %v", got)
 	}

@@ -1,6 +1,7 @@
 package modinstall
 
 import (
+	"maps"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -8,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Forecast tells which packages a walk is going to unpack. The walk learns of a nested call only from the files of its caller, but the
@@ -66,10 +68,5 @@ func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
 
 // hasCopyOf spares the fetch of a module whose copy has outlived Bazel's repository.
 func (d *directory) hasCopyOf(p fact.ModulePackage) bool {
-	for _, s := range d.stamps {
-		if s.Content == p.Content {
-			return true
-		}
-	}
-	return false
+	return xslices.Any(maps.Values(d.stamps), func(s stamp) bool { return s.Content == p.Content })
 }

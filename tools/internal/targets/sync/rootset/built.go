@@ -8,7 +8,9 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 const builtAttribute = "built_providers"
@@ -59,10 +61,5 @@ func (p packageLister) listBuilt(d *Dir, r *rule.Rule, c *config.Directory, reta
 }
 
 func (p packageLister) requiresBuilt(d *Dir, target string) bool {
-	for address := range d.Read.Built {
-		if p.built.Labels[address].String() == target {
-			return true
-		}
-	}
-	return false
+	return xslices.Any(maps.Keys(d.Read.Built), func(a provider.Address) bool { return p.built.Labels[a].String() == target })
 }

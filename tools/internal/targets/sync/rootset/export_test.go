@@ -3,6 +3,7 @@ package rootset
 import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
+	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
 
 // Links describes which roots read the states of which.
