@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Kind is an installation method.
@@ -73,10 +74,7 @@ func (m Method) Admits(a provider.Address) bool {
 // Implied returns the methods that count without a provider_installation block: the implied mirrors, then the
 // registries for every provider that no mirror holds in any version. held are the providers that ImpliedMirrors hold.
 func (c *Config) Implied(held []provider.Address) []Method {
-	var methods []Method
-	for _, dir := range c.ImpliedMirrors {
-		methods = append(methods, Method{Kind: FilesystemMirror, Path: dir})
-	}
+	methods := xslices.Map(c.ImpliedMirrors, func(dir string) Method { return Method{Kind: FilesystemMirror, Path: dir} })
 	direct := Method{Kind: Direct}
 	for _, a := range held {
 		direct.Exclude = append(direct.Exclude, Pattern(a))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // maxShown is how many versions a Selection keeps for messages.
@@ -68,12 +69,7 @@ func KeepVersions(former []Version, constraints []Constraint) []Version {
 	var choices []choice
 	for i, c := range constraints {
 		admitted := c.set()
-		n := 0
-		for _, v := range former {
-			if admitted.Has(v.v) {
-				n++
-			}
-		}
+		n := xslices.Count(former, func(v Version) bool { return admitted.Has(v.v) })
 		choices = append(choices, choice{i, n})
 	}
 	slices.SortStableFunc(choices, func(a, b choice) int { return a.fitting - b.fitting })

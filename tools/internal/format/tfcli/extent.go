@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Extent marks the plans that concern a root as a whole. Code that has lost its state gives one, as does code that has got the
@@ -38,12 +39,7 @@ func (p Prior) Extent(losses int) Extent {
 
 // Losses counts the destructive changes.
 func Losses(changes []Change) (n int) {
-	for _, change := range changes {
-		if change.IsDestructive() {
-			n++
-		}
-	}
-	return n
+	return xslices.Count(changes, Change.IsDestructive)
 }
 
 // Field numbers and values of the messages Plan, ResourceInstanceChange and Change in planfile.proto.

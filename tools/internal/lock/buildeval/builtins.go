@@ -6,6 +6,8 @@ import (
 	"go.starlark.net/starlark"
 	"go.starlark.net/starlarkstruct"
 	"go.starlark.net/syntax"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // predeclared returns the value of a name that a file uses without defining it. It is also the member of `native`.
@@ -41,10 +43,7 @@ func glob(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwa
 	r := recorderOf(thread)
 	names := r.files.match(stringsIn(include), stringsIn(exclude), !bool(excludeDirectories.Truth()))
 	r.record("", GlobAttribute, names)
-	var values []starlark.Value
-	for _, name := range names {
-		values = append(values, starlark.String(name))
-	}
+	values := xslices.Map(names, func(name string) starlark.Value { return starlark.String(name) })
 	return starlark.NewList(values), nil
 }
 

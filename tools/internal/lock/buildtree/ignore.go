@@ -144,9 +144,7 @@ func (t *Tree) vendorDirectories() (patterns []string) {
 // is ignored everywhere, such as __pycache__, gets only one.
 func (t *Tree) excludedDirectories() (patterns []string) {
 	const frequent = 20
-	for _, name := range filekind.ToolDirectories {
-		patterns = append(patterns, "**/"+name)
-	}
+	patterns = xslices.Map(filekind.ToolDirectories, func(name string) string { return "**/" + name })
 	byName, walkedNames := map[string][]string{}, sync.OnceValue(t.unignoredNames)
 	for name := range t.Ignored {
 		if dir, ok := strings.CutSuffix(name, "/"); ok && !slices.Contains(filekind.ToolDirectories, path.Base(dir)) {

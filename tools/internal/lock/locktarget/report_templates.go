@@ -7,6 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // templateNotes names the stacks that could be locked without a directive, and says if a run removes the text of templates.
@@ -35,17 +36,9 @@ func hasTemplateText(facts fact.Facts) bool {
 
 // omittedUnits counts the selected units that a view or a report lacks. Nothing tells how many an unread stack would generate.
 func omittedUnits(g gathered, plan *pin.Plan) []string {
-	count := 0
-	for _, dir := range g.rules.units.Omitted {
-		if plan.Upgrade.Selects(&pin.Consumer{Dir: dir}) {
-			count++
-		}
-	}
-	for _, c := range plan.Consumers {
-		if c.IsUnit() && c.Config.HasUnresolved() && plan.Upgrade.Selects(c) {
-			count++
-		}
-	}
+	isSelected := func(dir string) bool { return plan.Upgrade.Selects(&pin.Consumer{Dir: dir}) }
+	isUnresolved := func(c *pin.Consumer) bool { return c.IsUnit() && c.Config.HasUnresolved() && plan.Upgrade.Selects(c) }
+	count := xslices.Count(g.rules.units.Omitted, isSelected) + xslices.Count(plan.Consumers, isUnresolved)
 	if count == 0 {
 		return nil
 	}

@@ -108,11 +108,7 @@ func (found findings) failures() (failures []pin.Failure) {
 
 // failedSources returns the sources and tools with any failure.
 func (found findings) failedSources() map[string]bool {
-	failed := map[string]bool{}
-	for _, f := range found.failures() {
-		failed[f.Source] = true
-	}
-	return failed
+	return xslices.Set(xslices.Map(found.failures(), func(f pin.Failure) string { return f.Source }))
 }
 
 // failedCallers returns a failure for each hand-written module that calls a failed module, directly or not. Package pin does not read the

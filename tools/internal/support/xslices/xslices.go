@@ -42,6 +42,9 @@ func Any[T any](all iter.Seq[T], is func(T) bool) bool {
 	return false
 }
 
+// Count returns the number of elements for which a function is true.
+func Count[T any](all []T, is func(T) bool) int { return len(Filter(all, is)) }
+
 // AppendNew is append for the elements that the list does not have yet.
 func AppendNew[T comparable](list []T, elements ...T) []T {
 	for _, element := range elements {

@@ -26,6 +26,9 @@ func TestResults(t *testing.T) {
 	if !Any(slices.Values([]int{2, 1}), isOdd) || Any(slices.Values([]int{2}), isOdd) {
 		t.Error("Any must be true exactly if an element is odd")
 	}
+	if got := Count(numbers, isOdd); got != 3 {
+		t.Errorf("Count: %v", got)
+	}
 	if got := AppendNew([]int{2}, numbers...); !slices.Equal(got, []int{2, 3, 1}) {
 		t.Errorf("AppendNew: %v", got)
 	}

@@ -68,5 +68,5 @@ func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
 
 // hasCopyOf spares the fetch of a module whose copy has outlived Bazel's repository.
 func (d *directory) hasCopyOf(p fact.ModulePackage) bool {
-	return xslices.Any(maps.Values(d.stamps), func(s stamp) bool { return s.Content == p.Content })
+	return xslices.Any(maps.Values(d.stamps), func(s moduleStamp) bool { return s.Content == p.Content })
 }

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/shell"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Reference returns the address as the -from flag of a root's init takes it, such as "s3:acme-state/app".
@@ -48,10 +49,7 @@ var locationForms = map[string][]*lazyregexp.Regexp{
 }
 
 func forms(patterns ...string) (compiled []*lazyregexp.Regexp) {
-	for _, pattern := range patterns {
-		compiled = append(compiled, lazyregexp.New("^"+pattern+"$"))
-	}
-	return compiled
+	return xslices.Map(patterns, func(pattern string) *lazyregexp.Regexp { return lazyregexp.New("^" + pattern + "$") })
 }
 
 // Reach returns a backend and a workspace that have the state of a Reference. The backend has only the settings that locate the

@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // patterns are those of a tf_glob: * matches a part of a name, and ** any number of directories.
@@ -89,8 +90,5 @@ func (all patterns) enter(dir string) patterns {
 
 // leave is the inverse of enter.
 func (all patterns) leave(dir string) (outer patterns) {
-	for _, pattern := range all {
-		outer = append(outer, path.Join(specialCharacter.ReplaceAllString(dir, "*"), pattern))
-	}
-	return outer
+	return xslices.Map(all, func(pattern string) string { return path.Join(specialCharacter.ReplaceAllString(dir, "*"), pattern) })
 }

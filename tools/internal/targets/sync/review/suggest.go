@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/sync/advice"
 	"rules_tf_mirror/tools/internal/targets/sync/rootset"
@@ -170,10 +171,7 @@ const noOwner = ""
 // byOwner groups files by the directory of the nearest module above them. It leaves out the files of libraries, and of modules whose roots
 // sync cannot read.
 func (a adviser) byOwner(files []string) map[string][]string {
-	hasRoots := map[*rootset.Dir]bool{}
-	for _, r := range a.roots {
-		hasRoots[r.Module] = true
-	}
+	hasRoots := xslices.Set(xslices.Map(a.roots, func(r *rootset.Root) *rootset.Dir { return r.Module }))
 	groups := map[string][]string{}
 	for _, file := range files {
 		switch above := a.moduleAbove(file); {

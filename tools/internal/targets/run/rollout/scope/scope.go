@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
@@ -112,10 +113,7 @@ func packagesOf(labels []string) (packages []string) {
 // absolutePatterns resolves patterns against the caller's working directory, as Bazel does.
 func (c Criteria) absolutePatterns(workspace string) (patterns []string) {
 	dir, _ := filepath.Rel(workspace, c.Caller)
-	for _, pattern := range c.Patterns {
-		patterns = append(patterns, bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)))
-	}
-	return patterns
+	return xslices.Map(c.Patterns, func(pattern string) string { return bazellabel.AbsolutePattern(pattern, filepath.ToSlash(dir)) })
 }
 
 // rootsBeside names the roots in the packages of the patterns, since //stacks/app is the module and none of its roots.

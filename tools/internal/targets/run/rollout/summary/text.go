@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // DeletedNote explains the report of a deleted root.
@@ -49,10 +50,7 @@ func destructiveFirst() []column {
 
 // phrase returns a text such as "1 to replace, 2 to add".
 func phrase(columns []column, counts *tfcli.Counts) string {
-	var parts []string
-	for _, c := range columns {
-		parts = append(parts, fmt.Sprintf("%d to %s", c.count(counts), strings.ToLower(c.name)))
-	}
+	parts := xslices.Map(columns, func(c column) string { return fmt.Sprintf("%d to %s", c.count(counts), strings.ToLower(c.name)) })
 	return strings.Join(parts, ", ")
 }
 
@@ -94,12 +92,7 @@ func (s Summary) encryptionRemarks() (remarks []string) {
 }
 
 func (s Summary) count(matches func(Result) bool) (n int) {
-	for _, root := range s.Roots {
-		if matches(root) {
-			n++
-		}
-	}
-	return n
+	return xslices.Count(s.Roots, matches)
 }
 
 func rootsText(n int) string {

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 	"rules_tf_mirror/tools/internal/targets/run/staging"
 )
@@ -78,9 +79,7 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 
 // stagedEntries returns versions without hashes.
 func (p *Providers) stagedEntries(used []provider.Address, mark bool) (entries []lockfile.Locked) {
-	for _, a := range used {
-		entries = append(entries, p.offered[a].Locked)
-	}
+	entries = xslices.Map(used, func(a provider.Address) lockfile.Locked { return p.offered[a].Locked })
 	if len(entries) == 0 && mark {
 		a, _ := provider.ParseAddress(StagedMark, p.t.Tool)
 		version, _ := provider.ParseVersion("1.0.0")
