@@ -9,9 +9,11 @@ import (
 )
 
 // AtTop is InDir for the top of a workspace. If that has no choice, it searches upward within the Git repository, as version managers do.
-func AtTop(top string) ([]Choice, error) {
+func AtTop(top string) ([]Choice, error) { return nearest(top, InDir) }
+
+func nearest(top string, inDir func(top, dir string) ([]Choice, error)) ([]Choice, error) {
 	for _, dir := range Upward(top) {
-		if choices, err := InDir(top, dir); len(choices) > 0 || err != nil {
+		if choices, err := inDir(top, dir); len(choices) > 0 || err != nil {
 			return choices, err
 		}
 	}

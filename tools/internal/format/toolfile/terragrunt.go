@@ -28,14 +28,7 @@ func TerragruntInDir(top, dir string) ([]Choice, error) {
 }
 
 // TerragruntAtTop is AtTop for the version of Terragrunt.
-func TerragruntAtTop(top string) ([]Choice, error) {
-	for _, dir := range Upward(top) {
-		if choices, err := TerragruntInDir(top, dir); len(choices) > 0 || err != nil {
-			return choices, err
-		}
-	}
-	return nil, nil
-}
+func TerragruntAtTop(top string) ([]Choice, error) { return nearest(top, TerragruntInDir) }
 
 // InTerragruntFile returns the tool that a literal terraform_binary names. An invalid file names none: locking reports its errors.
 func InTerragruntFile(top, name string) (Choice, bool) {

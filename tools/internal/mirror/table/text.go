@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -109,14 +108,8 @@ func (r Row) show(v Version) string {
 }
 
 func align(lines [][]string) []string {
-	var text strings.Builder
-	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	for _, cells := range lines {
-		for i, cell := range cells {
-			cells[i] = printable.Line(cell) // a name may have a tab
-		}
-		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	for i, cells := range lines {
+		lines[i] = xslices.Map(cells, printable.Line) // a name may have a tab
 	}
-	_ = w.Flush() // a Builder never fails
-	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
+	return printable.Align(lines)
 }

@@ -3,6 +3,7 @@ package printable
 import (
 	"fmt"
 	"strings"
+	"text/tabwriter"
 )
 
 // Examples returns the first few items of a long list, and the number of the others. It returns a short list whole.
@@ -69,4 +70,15 @@ func Wrap(line string, words []string) (text string) {
 		line += " " + word
 	}
 	return Lines(text + line + "\n") // any word may begin a line now
+}
+
+// Align returns the lines of a table, with two spaces between its columns. A cell must have no tab or line break, which Line ensures.
+func Align(rows [][]string) []string {
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	for _, cells := range rows {
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	_ = w.Flush() // a Builder never fails
+	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
 }
