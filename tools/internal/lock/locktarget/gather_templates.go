@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 	"rules_tf_mirror/tools/internal/support/bazel"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // templateReader returns tgunits.Options.ReadTemplate.
@@ -31,12 +32,8 @@ func hasFetchedUnavailable(g gathered) bool {
 
 // unavailableTemplate returns the error of the first selected stack whose template could not be read, or nil.
 func unavailableTemplate(g gathered, plan *pin.Plan) error {
-	for _, u := range g.rules.units.Unavailable {
-		if plan.Upgrade.Selects(&pin.Consumer{Dir: u.Dir}) {
-			return u.Err
-		}
-	}
-	return nil
+	isSelected := func(u tgunits.Unavailable) bool { return plan.Upgrade.Selects(&pin.Consumer{Dir: u.Dir}) }
+	return xslices.Find(g.rules.units.Unavailable, isSelected).Err
 }
 
 // unavailableRows returns a row for each package whose templates could not be read.

@@ -1,7 +1,9 @@
 package deployment
 
 import (
+	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
@@ -71,9 +73,7 @@ func (w Written) describeValues(d *Deployment) {
 	for _, attribute := range []string{"tfvars_contents", "tfvars_deps", "tfvars_from"} {
 		computed, ok := membersOf(w.Attribute(attribute))
 		d.UnknownValues = d.UnknownValues || !ok
-		for name := range computed {
-			d.Computed = append(d.Computed, name)
-		}
+		d.Computed = slices.AppendSeq(d.Computed, maps.Keys(computed))
 	}
 }
 
