@@ -256,5 +256,6 @@ func compareBlocks(a, b Block) int {
 	case a.Version == b.Version:
 		return 0
 	}
-	return cmp.Or(provider.CompareVersions(a.Version, b.Version), cmp.Compare(a.Version, b.Version)) // a commit is no version, and goes by its text
+	// A commit is no version, and goes by its text.
+	return cmp.Or(provider.CompareVersions(a.Version, b.Version), cmp.Compare(a.Version, b.Version))
 }
