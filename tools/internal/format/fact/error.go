@@ -80,7 +80,8 @@ func Errorf(kind Kind, format string, args ...any) *Error {
 // KindOf returns the kind of the outermost Error in err's chain. An error without one is Canceled if a context was
 // canceled, else Unreachable.
 func KindOf(err error) Kind {
-	switch e, isOurs := errors.AsType[*Error](err); {
+	e, isOurs := errors.AsType[*Error](err)
+	switch {
 	case isOurs:
 		return e.Kind
 	case errors.Is(err, context.Canceled):

@@ -29,7 +29,8 @@ var (
 // decode reads the first JSON value of an answer. What follows it does not matter, and neither does the case of names.
 func decode(body []byte, into any) error {
 	err := json.NewDecoder(bytes.NewReader(body)).Decode(into)
-	switch mistyped, isMistyped := errors.AsType[*json.UnmarshalTypeError](err); {
+	mistyped, isMistyped := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
 	case err == nil:
 		return nil
 	case isMistyped:

@@ -153,7 +153,8 @@ func (m *networkMirror) locate(ctx context.Context, q question) (*Package, error
 		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s (see %s)", m.name, q, document.answer.endpoint)
 	}
 	pkg, err := m.readArchive(ctx, q, document, archive)
-	switch _, isKnown := errors.AsType[*fact.Error](err); {
+	_, isKnown := errors.AsType[*fact.Error](err)
+	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil && !isKnown:

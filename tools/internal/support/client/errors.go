@@ -109,7 +109,8 @@ func (e *Error) Error() string {
 
 // describe returns the text of a cause, which may hold text from outside, such as the names in a certificate.
 func describe(err error) string {
-	switch f, isKnown := errors.AsType[finalError](err); {
+	f, isKnown := errors.AsType[finalError](err)
+	switch {
 	case isKnown:
 		return string(f)
 	case strings.Contains(err.Error(), "malformed "): // Go quotes what arrived

@@ -1,7 +1,7 @@
 // Package parallel calls a function for the items of a list concurrently, and waits for all calls. A failure ends no other call.
 package parallel
 
-import "golang.org/x/sync/errgroup"
+import "sync"
 
 // All is the limit with which all calls run at once.
 const All = -1
@@ -20,14 +20,18 @@ func Map[T, R any](limit int, items []T, do func(T) R) []R {
 // Try is Map for a function that can fail. It returns a result and an error for each item.
 func Try[T, R any](limit int, items []T, do func(T) (R, error)) ([]R, []error) {
 	results, errs := make([]R, len(items)), make([]error, len(items))
-	var group errgroup.Group
-	group.SetLimit(limit)
+	if limit <= All {
+		limit = len(items)
+	}
+	slots := make(chan struct{}, limit)
+	var group sync.WaitGroup // unlike an errgroup, it never lets the caller go on after a panic
 	for i, item := range items {
-		group.Go(func() error {
+		slots <- struct{}{}
+		group.Go(func() {
 			results[i], errs[i] = do(item)
-			return nil
+			<-slots
 		})
 	}
-	_ = group.Wait() // the errors are in errs
+	group.Wait()
 	return results, errs
 }
