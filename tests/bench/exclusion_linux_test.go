@@ -9,7 +9,7 @@ import (
 )
 
 // BenchmarkExclusion takes 1,000 directories off a release with exclude_versions. An upgrade of that source takes turns with it, and has
-// to write the same files. It needs GNU time.
+// to lock the same versions. It needs GNU time.
 //
 //	go test -run '^$' -bench Exclusion -benchtime 3x ./tests/bench
 func BenchmarkExclusion(b *testing.B) {
@@ -44,7 +44,7 @@ func BenchmarkExclusion(b *testing.B) {
 		measure(&upgrade, "--upgrade=acme/p000")
 		j.run(b, j.command(b, "git", "add -A"))
 		measure(&exclusion, "", "acme/p000:1.1.0")
-		j.run(b, j.command(b, "git", "diff --exit-code"))
+		j.run(b, j.command(b, "git", "diff --exit-code -- *.tfversions")) // only the upgrade keeps the replaced release
 	}
 	b.ReportMetric(exclusion.cpu.Seconds()/float64(b.N), "cpu-s/op")
 	b.ReportMetric(exclusion.cpu.Seconds()/upgrade.cpu.Seconds(), "cpu/upgrade")

@@ -41,8 +41,8 @@ func (j *job) lockReleases(b *testing.B, versions ...string) {
 		tools = append(tools, map[string]string{"name": "terraform", "version": version})
 	}
 	others, _ := json.Marshal(versions[1:]) // strings cannot fail
-	j.write(b, "MODULE.bazel", fmt.Sprintf(`tf.download(mirror_json = "//:providers.json", version = %q, other_versions = %s)`,
-		versions[0], others))
+	j.write(b, "MODULE.bazel", fmt.Sprintf(`tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
+tf.download(mirror_json = "//:providers.json", version = %q, other_versions = %s)`, versions[0], others))
 	j.write(b, "key.asc", j.reg.DefaultKey().Armored())
 	j.writeJSON(b, "request.json", map[string]any{
 		"schema": 1, "tool": "terraform", "platforms": platforms, "mirror_json": "providers.json", "providers": []any{}, "has_facts": true,

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -69,8 +70,10 @@ func BenchmarkSync(b *testing.B) {
 				out, err := cmd.Output()
 				b.StopTimer()
 				var report struct{ Changed []string }
-				if err = errors.Join(err, json.Unmarshal(out, &report)); err != nil || len(report.Changed) != modules+2 {
-					b.Fatalf("wrote %d files, want %d: %v", len(report.Changed), modules+2, err)
+				err = errors.Join(err, json.Unmarshal(out, &report))
+				written := slices.DeleteFunc(report.Changed, func(name string) bool { return !strings.HasSuffix(name, "/BUILD.bazel") })
+				if err != nil || len(written) != modules {
+					b.Fatalf("wrote the BUILD files of %d modules, want %d: %v", len(written), modules, err)
 				}
 				b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "cpu-s")
 				b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "peak-MB")

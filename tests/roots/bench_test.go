@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -110,7 +111,10 @@ func benchmarkPlan(b *testing.B, awsMirror string) {
 	ours := fmt.Sprintf("bazel run %s %s -- --jobs=%d ", noFastPlans, target, runtime.NumCPU())
 	m.sh(0, ours+"apply --auto-approve")
 	if awsMirror != "" {
-		m.publish(awsMirror, "aws")
+		// Terragrunt's cache server refuses to unpack the provider with its debug symbols.
+		stripped := filepath.Join(m.top, "stripped")
+		m.sh(0, fmt.Sprintf("cp -RL %q %q; strip %[2]q/*/hashicorp/aws/*/*/terraform-provider-*", awsMirror, stripped))
+		m.publish(stripped, "aws")
 		m.replace("MODULE.bazel", `null:1.0.0"`, `null:1.0.0", "`+host+`/acme/aws:1.0.0"`)
 		m.replace("service/main.tf", "required_providers {", "required_providers {\naws = { source = \""+host+"/acme/aws\" }")
 		m.sh(0, "bazel build //live/r0:tf")
