@@ -77,7 +77,7 @@ func newAWSMonorepo(b *testing.B) monorepo {
 	mirror := testtools.Optional(b, "AWS_MIRROR")
 	s3 := testtools.StartIsolatedS3(b)
 	m := newMonorepo(b, nil, host+"/acme/aws:1.0.0", host+"/acme/null:1.0.0")
-	m.publish(mirror, "aws")
+	m.publishStrippedAWS(mirror)
 	m.publish(testtools.Providers(b), "null")
 	return m.withEnv(append(s3.Environ(), "TFMIRROR_FAST_PLANS=explain")...)
 }

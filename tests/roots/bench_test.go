@@ -54,6 +54,13 @@ output "id" { value = module.service.id }`, m.top, i), `deps = ["//service"]`, f
 	}
 }
 
+// publishStrippedAWS removes the debug symbols, with which Terragrunt's cache server refuses to unpack the provider.
+func (m monorepo) publishStrippedAWS(mirror string) {
+	stripped := filepath.Join(m.top, "stripped")
+	m.sh(0, fmt.Sprintf("cp -RL %q %q; strip %[2]q/*/hashicorp/aws/*/*/terraform-provider-*", mirror, stripped))
+	m.publish(stripped, "aws")
+}
+
 // shareWithTerragrunt gives all roots and units one lock file, and returns the start of a Terragrunt command.
 func (m monorepo) shareWithTerragrunt(terragrunt string) string {
 	m.sh(0, "terraform -chdir=service init; for d in live/*; do cp service/.terraform.lock.hcl $d; done; rm -r service/.terraform*")
@@ -111,10 +118,7 @@ func benchmarkPlan(b *testing.B, awsMirror string) {
 	ours := fmt.Sprintf("bazel run %s %s -- --jobs=%d ", noFastPlans, target, runtime.NumCPU())
 	m.sh(0, ours+"apply --auto-approve")
 	if awsMirror != "" {
-		// Terragrunt's cache server refuses to unpack the provider with its debug symbols.
-		stripped := filepath.Join(m.top, "stripped")
-		m.sh(0, fmt.Sprintf("cp -RL %q %q; strip %[2]q/*/hashicorp/aws/*/*/terraform-provider-*", awsMirror, stripped))
-		m.publish(stripped, "aws")
+		m.publishStrippedAWS(awsMirror)
 		m.replace("MODULE.bazel", `null:1.0.0"`, `null:1.0.0", "`+host+`/acme/aws:1.0.0"`)
 		m.replace("service/main.tf", "required_providers {", "required_providers {\naws = { source = \""+host+"/acme/aws\" }")
 		m.sh(0, "bazel build //live/r0:tf")
