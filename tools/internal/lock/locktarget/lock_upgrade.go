@@ -106,7 +106,9 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 				return &hub.Correction{Reason: word + ": the flag takes a source, not a module block, and edits no tag", Old: word, New: meant}
 			}
 		}
-		if flag, list, _ := strings.Cut(word, "="); err != nil && (flag == "--root" || flag == "--like") && !matches(list) {
+		flag, list, _ := strings.Cut(word, "=")
+		takesPattern := flag == "--root" || flag == "--like"
+		if err != nil && takesPattern && !matches(list) {
 			var meant []string
 			for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 				if !matches(part) && !strings.HasPrefix(part, ".") && matches("//"+part) {
@@ -137,7 +139,10 @@ func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.
 		for _, call := range c.Config.Calls {
 			s, err := module.ParseSource(module.WithoutCommit(call.Source), o.Lock.Request.Tool)
 			isNamed := !call.IsNested && strings.HasSuffix("."+call.Address, ".module."+strings.TrimPrefix(name, "module."))
-			if err == nil && isNamed && (!s.IsGit() || !s.IsRelease()) { // naming the source of a tag would accept a moved tag
+			if err != nil || !isNamed {
+				continue
+			}
+			if isTag := s.IsGit() && s.IsRelease(); !isTag { // naming the source of a tag would accept a moved tag
 				flags = append(flags, "--upgrade="+pin.Short(s.Package, o.Lock.Request.Tool)+text[len(name):])
 			}
 		}

@@ -133,6 +133,7 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 	isLockedConstraint := slices.ContainsFunc(c.inUse[use.Source], func(e Entry) bool { return e.Requirement == use.Requirement })
 	// A version that the mirror lacks was typed into the record. It asks for an upgrade, even if the constraint excludes it.
 	isTyped := !slices.Contains(versionsOf(entriesFor(use.Source, c.entries))[use.Source], had)
+	mayRollBack := isLockedConstraint && !isTyped || provider.HasExactTerm(use.Constraint)
 	switch {
 	case same != "" && had == "":
 		s.workspace = only(same)
@@ -142,7 +143,7 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 		}
 	case same != "" && isNewer(same) && isLockedConstraint:
 		s.workspace = only(same)
-	case had != "" && (isTyped || !isLockedConstraint) && !provider.HasExactTerm(use.Constraint):
+	case had != "" && !mayRollBack:
 		s.workspace = filter(s.workspace, isNewer) // after "!= 2.6.0", an older version may be that of a forgotten directory
 	}
 	return s

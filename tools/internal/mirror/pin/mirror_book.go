@@ -201,7 +201,9 @@ func (w *recordWriter) ofGoneRoot(name string, next tfversions.Blocks) tfversion
 	own := w.old.Targets[name]
 	blocks := slices.Concat(own, w.old.Blocks.Where(func(b tfversions.Block) bool {
 		now := next.Of(b.Source).Versions()
-		return b.IsCurrent() && hasVersions(b.Source) && len(own.Of(b.Source)) == 0 && len(now) > 0 && !slices.Contains(now, b.Version)
+		isInherited := b.IsCurrent() && hasVersions(b.Source) && len(own.Of(b.Source)) == 0
+		isReplaced := len(now) > 0 && !slices.Contains(now, b.Version)
+		return isInherited && isReplaced
 	}))
 	for i := range blocks {
 		blocks[i].State, blocks[i].Rival = tfversions.Removed, ""

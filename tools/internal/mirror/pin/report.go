@@ -63,7 +63,8 @@ func (rp Report) ResetLists() (warnings []string) {
 			if use.Kind == Provider { // a module's other versions may be those of other calls
 				lost = cmp.Or(lost, highest(listed))
 			}
-			if lost != "" && had != "" && !slices.Contains(listed, had) && !slices.Contains(listed, use.Version) {
+			differs := lost != "" && had != "" && !slices.Contains(listed, had)
+			if differs && !slices.Contains(listed, use.Version) {
 				r := reset{Short(use.Source, rp.Now.Tool), lost, had}
 				holders[r] = slices.Compact(append(holders[r], c.Label))
 			}
@@ -71,7 +72,8 @@ func (rp Report) ResetLists() (warnings []string) {
 		for listed, used := range rp.staleBranches(c) {
 			branch, commit := module.CutCommit(listed)
 			r := reset{module.Shown(branch), cmp.Or(commit, revisionOf(rp.Now.Facts, branch)), rp.Now.commitOf(c, branch)}
-			if r.listed != "" && r.recorded != "" && r.listed != r.recorded && used != module.AtCommit(branch, r.listed) {
+			differs := r.listed != "" && r.recorded != "" && r.listed != r.recorded
+			if differs && used != module.AtCommit(branch, r.listed) {
 				holders[r] = append(holders[r], c.Label)
 			}
 		}
@@ -171,11 +173,13 @@ func (rp Report) FirstPins(head func() *State) []FirstPin {
 	for _, c := range filter(rp.Consumers, (*Consumer).hasState) {
 		for _, use := range rp.Versions[c] {
 			var former []string
-			if c.IsRoot && !rp.Now.knowsRule(c) && head() != nil && head().knowsRule(c) {
+			isNewRoot := c.IsRoot && !rp.Now.knowsRule(c)
+			if isNewRoot && head() != nil && head().knowsRule(c) {
 				former = head().pinned(c, use)
 			}
 			// A lock file gives a root that returns an old version that it never had.
-			if !use.isFirst() && !use.IsRecalled && (len(former) == 0 || use.Old != use.Version) {
+			hasReturned := len(former) > 0 && use.Old == use.Version
+			if !use.isFirst() && !use.IsRecalled && !hasReturned {
 				continue
 			}
 			if first := rp.firstPin(c, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {

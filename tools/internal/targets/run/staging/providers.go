@@ -50,10 +50,11 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	version, _ := provider.ParseVersion(choice.Version)
 	pkg := m.findPackage(a, version)
 	overrulesRecord := m.Root != "" && len(listed) == 0 // a root has set aside a file that Git does not track
+	isOtherVersion := locked != "" && locked != choice.Version && !slices.Contains(listed, choice.Version)
 	switch {
 	case f.Required.Newest(listed) != "" && !slices.Contains(listed, locked):
 		return nil, tfversions.ListDiffers([]string{cmp.Or(m.Root, m.Label)}, a.Short(m.Tool), f.Required.Newest(listed), locked)
-	case locked != "" && locked != choice.Version && !slices.Contains(listed, choice.Version) && !overrulesRecord:
+	case isOtherVersion && !overrulesRecord:
 		return nil, fmt.Errorf("%s has %s %s, but the locked version for %s is %s.\n"+
 			"If Git does not track that file, delete it. Otherwise run: %s",
 			m.lockPath(), a.Short(m.Tool), version, cmp.Or(m.Root, m.Label), locked, syncCommand)

@@ -43,7 +43,8 @@ func (s *Set) matchRoots() error {
 			r.match = s.comparison.Matches[r.Label()]
 			r.isNew = hasRecord && r.match.Kind == inventory.New
 			e := r.match.Entry
-			r.isUnrecorded = r.isNew || e != nil && (e.Label != r.Label() || e.Module != r.asFound.Module)
+			hasMoved := e != nil && (e.Label != r.Label() || e.Module != r.asFound.Module)
+			r.isUnrecorded = r.isNew || hasMoved
 			r.restored = s.restoredLists(r)
 		}
 	}

@@ -56,7 +56,10 @@ func (s *Set) Lists() map[string]pin.Lists {
 // restoredLists returns those of a root that takes the versions of the entry that it continues, in place of any in its own rule.
 func (s *Set) restoredLists(r *Root) pin.Lists {
 	e := r.match.Entry
-	if e == nil || r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry()) {
+	if e == nil {
+		return pin.Lists{}
+	}
+	if r.Rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry()) {
 		return pin.Lists{}
 	}
 	isLeft := e.HasPins() && s.old.Find(e.Label) == nil // no record has the pins of a left state

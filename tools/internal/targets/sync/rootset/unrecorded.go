@@ -39,7 +39,10 @@ func (c lastCommit) latest(e *inventory.Entry) *inventory.Entry {
 func (s *Set) goneEntries(present map[string]inventory.Entry) map[string]inventory.Entry {
 	for _, r := range s.All {
 		e := present[r.Label()]
-		if r.restored.Present && e.HasPins() && (s.head.rules() == nil || s.head.rules().Find(r.match.Entry.Label) == nil) {
+		if !r.restored.Present || !e.HasPins() {
+			continue
+		}
+		if s.head.rules() == nil || s.head.rules().Find(r.match.Entry.Label) == nil {
 			s.findings.Warn("%s takes its pins from %s, which may be behind its former rule. Check them: %s",
 				r.Label(), inventory.FileName, strings.Join(slices.Concat(e.Providers, e.Modules), ", "))
 		}
