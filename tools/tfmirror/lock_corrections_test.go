@@ -29,6 +29,7 @@ func TestRefusedSpellingEndsWithTheCorrectedCommand(t *testing.T) {
 		{"--table //live/dev //live/prod", "--table --root=//live/dev --root=//live/prod"},
 		{"--prune ..", "--prune --root=../..."},
 		{"--prune ../db", "--prune --root=../db"},
+		{"--check --base HEAD...origin/main", "--check --base=origin/main"},
 		{"--check full", "--check=full"},
 		{"--check origin/main", "--check --base=origin/main"},
 		{"--check --base main", "--check --base=origin/main"},
@@ -52,6 +53,9 @@ func TestRefusedSpellingEndsWithTheCorrectedCommand(t *testing.T) {
 			works[want] = true
 		}
 	}
+
+	// A directory with its own versions is never widened, also if it is typed from the top.
+	w.expectMentions(w.lock(codeInput, "--prune", "live/prod/app"), map[string]int{"--root=live/prod/app": 1, "/...": 0})
 
 	for name, source := range map[string]string{"widget": sourceNamed("widget"), "vpc": host + "/other/vpc/aws"} {
 		w.excluded = []string{name + ":1.2.0"}

@@ -1,6 +1,7 @@
 package lockfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,8 +36,11 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // bazelAt reads the lockfile at path as the git revision has it. It is nil if the revision has no such file. For "HEAD"
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
-	if first, _, isRange := strings.Cut(revision, ".."); isRange && first != "" {
-		return nil, &hub.Correction{Reason: "--base takes one revision, not a range", Old: "--base=" + revision, New: []string{"--base=" + first}}
+	if base, last, isRange := strings.Cut(revision, ".."); isRange && base != "" {
+		if base == "HEAD" { // a branch would be compared with itself
+			base = cmp.Or(strings.TrimPrefix(last, "."), base)
+		}
+		return nil, &hub.Correction{Reason: "--base takes one revision, not a range", Old: "--base=" + revision, New: []string{"--base=" + base}}
 	}
 	if !fullName.MatchString(git.Qualify(revision)) && !git.IsRelativeToHead(revision) {
 		reason := fmt.Sprintf("%q is ambiguous: a pull request's branch can have a short name such as main", revision)

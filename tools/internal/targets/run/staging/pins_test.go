@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/serve/checkout/records"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -115,5 +116,12 @@ func TestLockFileChoosesAmongListedVersions(t *testing.T) {
 	}
 	if got, err := m.SelectPackage(demo, provider.Any, lock); err != nil || got.Version != "1.4.0" {
 		t.Errorf("got %v, %v", got, err)
+	}
+
+	recorded := Module{Tool: m.Tool, Root: m.Root, Dir: m.Dir, Checkout: t.TempDir(), Mirror: m.Mirror}
+	recorded.Mirror.MirrorJSON = "providers.json"
+	recordstest.Write(t, filepath.Join(recorded.Checkout, "live"), recordstest.Provider(demo.String(), "1.10.0"))
+	if got, err := recorded.SelectPackage(demo, provider.Any, lock); err == nil {
+		t.Errorf("got %v, although the record has another version", got)
 	}
 }

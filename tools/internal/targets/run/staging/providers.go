@@ -50,7 +50,9 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	version, _ := provider.ParseVersion(choice.Version)
 	pkg := m.findPackage(a, version)
 	overrulesRecord := m.Root != "" && len(listed) == 0 // a root has set aside a file that Git does not track
-	isOtherVersion := locked != "" && locked != choice.Version && !slices.Contains(listed, choice.Version)
+	listDecides := m.records().IsFormer() || f.Required.Newest(m.recorded(f.Required)) == ""
+	isListedChoice := listDecides && slices.Contains(listed, choice.Version)
+	isOtherVersion := locked != "" && locked != choice.Version && !isListedChoice
 	switch {
 	case f.Required.Newest(listed) != "" && !slices.Contains(listed, locked):
 		return nil, tfversions.ListDiffers([]string{cmp.Or(m.Root, m.Label)}, a.Short(m.Tool), f.Required.Newest(listed), locked)
