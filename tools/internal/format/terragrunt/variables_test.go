@@ -1,6 +1,7 @@
 package terragrunt
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -113,5 +114,33 @@ func TestCommandsVariable(t *testing.T) {
 		if u, err := e.Unit(top); err != nil || !slices.Equal(texts(u.HookCommands), []string{"apply", "plan", "destroy"}) {
 			t.Errorf("%s: got %+v and %v", list, u.HookCommands, err)
 		}
+	}
+}
+
+func TestVariablesBlocks(t *testing.T) {
+	e, top := evaluatorOf(t, map[string]string{
+		"root.hcl": "variables {\nkind = \"json\"\ninputs = { a = \"root\", b = \"root\" }\n}\n",
+		"native/terragrunt.hcl": `include { path = "../root.hcl" }
+inputs = { c = "unit" }
+variables { inputs = { b = "unit" } }`,
+		"json/terragrunt.hcl.json": `{"variables": {"kind": "tfvar", "inputs": {"a": "unit"}}}`,
+		"unknown/terragrunt.hcl":   `variables { kind = run_cmd("kind") }`,
+	}, nil)
+	for dir, want := range map[string]string{
+		"native":  "map[a:root b:unit c:unit] 3 [terragrunt.auto.tfvars.json]",
+		"json":    "map[a:unit] 1 [terragrunt.auto.tfvars]",
+		"unknown": "map[] 0 [terragrunt.auto.tfvars terragrunt.auto.tfvars.json]",
+	} {
+		u, err := e.PortableUnit(filepath.Join(top, dir))
+		if got := fmt.Sprint(u.Inputs, len(u.InputNames), u.VariableFiles); err != nil || got != want {
+			t.Errorf("%s: got %s and %v, want %s", dir, got, err, want)
+		}
+	}
+}
+
+func TestSlashFunctions(t *testing.T) {
+	e, top := evaluatorOf(t, map[string]string{"terragrunt.hcl": sourceAt(`${to_slash("a/b")}-${from_slash("c/d")}`)}, nil)
+	if u, err := e.PortableUnit(top); err != nil || u.Source.Text != repository+"a/b-c/d" {
+		t.Errorf("got %+v and %v", u.Source, err)
 	}
 }

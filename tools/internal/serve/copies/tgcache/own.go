@@ -30,6 +30,9 @@ func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 			own.files[path.Join(subdir, generated.Path.Text)] = generated
 		}
 	}
+	for _, name := range unit.VariableFiles {
+		own.files[path.Join(subdir, name)] = terragrunt.Generated{Path: terragrunt.Value{Text: name}}
+	}
 	own.files[path.Join(subdir, stage.LockFile)] = terragrunt.Generated{}
 	_ = fsutil.Walk(dir, func(name string, info fs.FileInfo) error { // Terragrunt reports what it cannot copy
 		if !info.IsDir() {
