@@ -13,8 +13,9 @@ import (
 //go:embed activate.sh
 var activateScript string
 
-const shortCommandsNote = "To make the usual commands the locked ones in your shell, run this in the workspace:\n\n" +
-	"    source " + shortcommand.Activate + "\n\n" +
+const activateCommand = "source " + shortcommand.Activate
+
+const shortCommandsNote = "In the workspace, `" + activateCommand + "` makes the usual commands the locked ones in your shell. " +
 	"To have mise or direnv do that, see docs/integrations/shells.md#mise-and-direnv."
 
 func activateOutput() output {

@@ -85,7 +85,7 @@ func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
 
 func TestRunWithoutChangesAdvisesNoCommand(t *testing.T) {
 	f := newFixture(t, nil)
-	advises := func(args ...string) bool { return strings.Contains(f.install(args...), "bazel run //:providers_lock") }
+	advises := func(args ...string) bool { return strings.Contains(f.install(args...), "    tflock\n") }
 	f.equal("the first run", true, advises())
 	f.equal("before the first lock", true, advises())
 	f.write(f.dir, files{"MODULE.bazel.lock": "{}"})
@@ -93,13 +93,17 @@ func TestRunWithoutChangesAdvisesNoCommand(t *testing.T) {
 	f.equal("after a change", true, advises("--version=1.9.5"))
 }
 
-func TestNextCommandIsShortIfItIsOnPath(t *testing.T) {
+func TestNextCommands(t *testing.T) {
 	f, other := newFixture(t, nil), newFixture(t, nil)
-	isShort := func(f *fixture) bool { return strings.HasSuffix(f.install(), "    "+lockCommand+"\n") }
-	f.equal("without the scripts on PATH", false, isShort(f))
+	afterCd := func(f *fixture) []string {
+		_, commands, _ := strings.Cut(f.install(), "\n    cd ")
+		return strings.Split(strings.TrimSpace(commands), "\n    ")[1:]
+	}
+	both := []string{"source .rules_tf_mirror/activate", "tflock"}
+	f.equal("without the scripts on PATH", both, afterCd(f))
 	t.Setenv("PATH", filepath.Dir(f.scriptOf(lockCommand))+":"+os.Getenv("PATH"))
-	f.equal("with them", true, isShort(f))
-	f.equal("with those of another repository", false, isShort(other))
+	f.equal("with them", []string{"tflock"}, afterCd(f))
+	f.equal("with those of another repository", both, afterCd(other))
 	t.Setenv(shortcommand.WorkspaceVariable, f.dir)
-	f.equal("inside with_mirror", false, isShort(f))
+	f.equal("inside with_mirror", []string{"bazel run //:providers_lock"}, afterCd(f))
 }

@@ -87,7 +87,17 @@ func TestTargets(t *testing.T) {
 			f := newFixture(t, c.before)
 			log := f.install()
 			f.equal(c.file, c.want, f.text(c.file))
-			f.equal("next command", c.next+"\n", log[strings.LastIndex(log, " ")+1:])
+			f.equal("target of the next command", c.next, f.advisedTarget(log))
 		})
 	}
+}
+
+// advisedTarget returns the target that the last command in the installer's output runs.
+func (f *fixture) advisedTarget(log string) string {
+	last := strings.TrimSpace(log[strings.LastIndex(log, " "):])
+	if last != lockCommand {
+		return last
+	}
+	_, value, _ := strings.Cut(f.text(archiveDir+"/short_command.sh"), "_lock_target=")
+	return strings.Trim(strings.Fields(value)[0], "'")
 }
