@@ -39,10 +39,11 @@ func (w hostedWorkspace) checkVerdicts() {
 		{"providers.json without its entries", func() { w.write("providers.json", "[]\n") }, pullRequest, 1, false},
 		{"a forged dependency lock", forgeHashes, pullRequest, 4, false},
 		{"an outdated dependency lock", edit(liveLock, `"1.1.0"`, `"1.0.0"`), pullRequest, 4, false},
-		{"a forged checksum", forgeChecksum, pullRequest, 1, true},
+		{"a forged checksum", forgeChecksum, pullRequest, 1, false},
 		{"a forged checksum in the base", forgeChecksum, push, 4, false},
 		{"a forged URL in the base", edit("MODULE.bazel.lock", "releases."+acmeHost, "evil.example"), push, 0, false},
 		{"a forged tier in the base", edit("MODULE.bazel.lock", `"community"`, `"official"`), push, 1, true}, // the extension resolves it again
+		{"forged repositories", w.forgeRepositories, pullRequest, 1, false},
 		{"forged repositories in the base", w.forgeRepositories, push, 1, false},
 	} {
 		c.edit()

@@ -152,9 +152,22 @@ func TestShellOfTheShortWithMirrorGoesStale(t *testing.T) {
 	}
 }
 
+// The runs that would ask a registry get flags that fail before any request.
+func TestOnlyALockThatWritesStartsBazel(t *testing.T) {
+	c := newClone(t)
+	for flags, code := range map[string]int{
+		"--tree": 0, "--table": 0, "--sbom": 0, "--help": 0, "--version": 0, "--check --base=HEAD~": codeResumed,
+		"--why=absent": codeInput, "--misspelled": codeInput, "word": codeInput, "--outdated --prune": codeInput, "--check=a": codeInput,
+		"": codeResumed, "--upgrade --json": codeResumed, "--dry-run --dry-run=false": codeResumed, "--tree=false": codeResumed,
+		"--tree --merge-step=1": codeResumed, "--dry-run --like=a": codeInput,
+	} {
+		c.start(code, testtools.Helper(t), shortcommand.Kept, strings.Fields("tflock "+flags)...)
+	}
+	c.expectBazel("")
+}
+
 func TestShortCommandResumesItsScript(t *testing.T) {
 	c := newClone(t)
-	c.expectRefusal("tflock", "--check")
 	c.Replace("providers.json", "1.0.0", "1.1.0")
 	c.expectRefusal("terraform", "plan", "", "b c")
 	c.Replace("providers.json", "1.1.0", "1.0.0")

@@ -38,12 +38,12 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 		Parse: answerParse, Warn: func(text string) { fmt.Fprintln(&warnings, printable.Lines(text)) },
 	}}
 	if c.Command[0] == shortcommand.Lock {
-		check, err := checkOf(ctx, c)
+		command, err := lockCommandOf(ctx, c)
 		if err != nil {
 			return env.resumeScript(request)
 		}
 		_, _ = warnings.WriteTo(env.stderr) // like every other message
-		return env.runCheck(ctx, c, check)
+		return env.runLockCommand(ctx, c, command)
 	}
 
 	var settings wrapper.Settings
@@ -140,21 +140,34 @@ func (env *environment) runShortWithMirror(ctx context.Context, c start.Command,
 	return env.executeAlone(ctx, cmd, flags.usage, c.Command[1:])
 }
 
-// checkOf fails unless tflock is to check against a base. Every other run starts Bazel.
-func checkOf(ctx context.Context, c start.Command) (evaluation.Check, error) {
-	cmd := newLockCommand(nil)
+var errWrites = errors.New("this run may write the lock file")
+
+// lockCommandOf fails if tflock needs Bazel. That includes every run that writes, because Bazel owns the lock file's format.
+func lockCommandOf(ctx context.Context, c start.Command) (evaluation.LockCommand, error) {
+	var flags lockFlags
+	cmd := lockCommandWith(nil, &flags)
 	cmd.Flags().Bool("quiet", false, "")
-	if err := cmd.ParseFlags(c.Command[1:]); err != nil {
-		return evaluation.Check{}, err
+	cmd.InitDefaultHelpFlag()
+	isInvalid := cmd.ParseFlags(c.Command[1:]) != nil || cmd.Flags().NArg() > 0
+	wantsHelp, _ := cmd.Flags().GetBool("help")
+	run := evaluation.LockRun{Target: c.LockTarget}
+	switch {
+	case flags.mergeStep != 0: // it precedes every other flag
+		return evaluation.LockCommand{}, errWrites
+	case isInvalid, wantsHelp, flags.version, flags.isView():
+		run.IsView = true
+	case flags.check != "":
+		run.IsCheck, run.Base = true, flags.base
+	case !flags.outdated && !flags.dryRun:
+		return evaluation.LockCommand{}, errWrites
 	}
-	mode, base := cmd.Flag("check").Value.String(), cmd.Flag("base").Value.String()
-	if mode == "" || base == "" || c.Origin == shortcommand.Outdated {
-		return evaluation.Check{}, errors.ErrUnsupported
+	if c.Origin == shortcommand.Outdated {
+		return evaluation.LockCommand{}, start.ErrOutdated
 	}
-	return evaluation.ForCheck(ctx, c.Checkout, c.LockTarget, base)
+	return evaluation.ForLockTarget(ctx, c.Checkout, run)
 }
 
-func (env *environment) runCheck(ctx context.Context, c start.Command, check evaluation.Check) error {
+func (env *environment) runLockCommand(ctx context.Context, c start.Command, command evaluation.LockCommand) error {
 	dir, err := os.Getwd()
 	if err != nil {
 		return err
@@ -163,10 +176,10 @@ func (env *environment) runCheck(ctx context.Context, c start.Command, check eva
 	if err := environ.Export(); err != nil { // as under `bazel run`
 		return err
 	}
-	env.stdin = bytes.NewReader(check.Manifest)
+	env.stdin = bytes.NewReader(command.Manifest)
 	root := newRootCommand(env)
 	root.SetHelpFunc(printTargetHelp)
-	root.SetArgs(slices.Concat(check.Args, c.Command[1:]))
+	root.SetArgs(slices.Concat(command.Args, c.Command[1:]))
 	return root.ExecuteContext(ctx)
 }
 

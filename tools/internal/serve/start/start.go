@@ -19,6 +19,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
+// ErrOutdated says that the script has found only the helper of other checksums.
+var ErrOutdated = errors.New("no repository cache has the tfmirror of this checkout")
+
 // Command is a short command.
 type Command struct {
 	shortcommand.Request
@@ -45,8 +48,11 @@ func (c Command) WithoutBazel(ctx context.Context) (wrapper.Settings, error) {
 }
 
 func (c Command) evaluate() (wrapper.Settings, error) {
-	if c.Origin == shortcommand.Outdated || !onpath.CanRunPrograms() {
-		return wrapper.Settings{}, errors.ErrUnsupported
+	switch {
+	case c.Origin == shortcommand.Outdated:
+		return wrapper.Settings{}, ErrOutdated
+	case !onpath.CanRunPrograms():
+		return wrapper.Settings{}, errors.New("programs cannot run from the cache directory")
 	}
 	return evaluation.Settings(c.Checkout)
 }

@@ -2,12 +2,14 @@ package evaluation
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -15,43 +17,50 @@ import (
 
 const lockMacro = "tf_providers_lock"
 
-// Check is how the lock target would start the helper.
-type Check struct {
+// LockRun is a run of the lock target that writes no file.
+type LockRun struct {
+	Target  string
+	IsView  bool // it only shows what is locked
+	IsCheck bool
+	Base    string // of a check; may be empty
+}
+
+// LockCommand is how the lock target would start the helper.
+type LockCommand struct {
 	Args     []string // those of tf/private/rules/lock.bzl; the manifest is read from standard input
 	Manifest []byte
 }
 
-// ForCheck returns how to run a check against a base without Bazel. That needs a lock target without attributes, in the top-level package.
-// The files that declare it, the packages and the choice of Bazel must equal the base's, because only Bazel reports all that may be
-// wrong with them.
-func ForCheck(ctx context.Context, r Request, target, base string) (Check, error) {
+// ForLockTarget returns how to do a run without Bazel. That needs a lock target without attributes, in the top-level package.
+func ForLockTarget(ctx context.Context, r Request, run LockRun) (LockCommand, error) {
 	lock := filepath.Join(r.Workspace, lockfileName)
 	if lockfile.MayHaveBeenDeleted(lock) {
-		return Check{}, errDeleted
+		return LockCommand{}, errDeleted
 	}
 	e, err := evaluate(r, func(string) {})
 	if err != nil {
-		return Check{}, err
+		return LockCommand{}, err
 	}
 	buildFile, err := e.files.buildFile("")
 	if err != nil {
-		return Check{}, err
+		return LockCommand{}, err
 	}
-	if err := e.checkLockTarget(buildFile, target); err != nil {
-		return Check{}, err
+	if err := e.checkLockTarget(buildFile, run.Target); err != nil {
+		return LockCommand{}, err
 	}
-	if e.module.hasLocalDeps {
-		return Check{}, unsupported("a local module may have new tags")
+	if e.module.hasLocalDeps && !run.IsView {
+		return LockCommand{}, unsupported("a local Bazel module may have new requirements")
 	}
-	paths := slices.Concat([]string{lock, buildFile, filepath.Join(r.Workspace, ".bazelversion")}, e.module.paths, e.options.paths)
-	if err := e.compareWith(ctx, base, paths); err != nil {
-		return Check{}, err
+	if run.IsCheck {
+		if err := e.checkHistory(ctx, run.Base, buildFile); err != nil {
+			return LockCommand{}, err
+		}
 	}
-	args := []string{"lock", "--manifest", "-", "--lockfile", lock, "--extension", extensionID, "--target", target}
+	args := []string{"lock", "--manifest", "-", "--lockfile", lock, "--extension", extensionID, "--target", run.Target}
 	if e.DefaultMirrorJSON != "" {
 		args = append(args, "--gather", filepath.Join(r.Workspace, e.DefaultMirrorJSON), "--requirement", filepath.Join(r.Workspace, "..."))
 	}
-	return Check{args, e.Manifest}, nil
+	return LockCommand{args, e.Manifest}, nil
 }
 
 // checkLockTarget fails unless a BUILD file declares a target with our own macro, and gives it only a name.
@@ -85,28 +94,95 @@ func (c checkout) checkLockTarget(buildFile, target string) error {
 	return nil
 }
 
-// compareWith fails unless a revision has the same files, of those in the workspace. Git may have converted their line endings.
-func (c checkout) compareWith(ctx context.Context, revision string, paths []string) error {
-	base, err := git.At(c.Workspace, revision)
-	if base == nil || err != nil || base.Resolve(ctx) != nil {
-		return unsupported("the revision %s", revision)
+// checkHistory fails if Bazel might refuse a change that the check would otherwise accept.
+//
+// The files that declare the target, the packages and the choice of Bazel must equal the base's, because only Bazel reports all that may be
+// wrong with them. The lock file may differ, since Bazel would run the check with --lockfile_mode=off.
+func (e evaluated) checkHistory(ctx context.Context, base, buildFile string) error {
+	if head, err := e.at(ctx, "HEAD"); err == nil && e.hasOnlyGainedFacts(head, buildFile) { // there may be no commit
+		return unsupported("%s has uncommitted entries, which a build may have added", lockfileName)
 	}
-	var names []string
-	for _, path := range paths {
-		if fsutil.IsWithin(c.Workspace, path) {
-			names = append(names, fsutil.Relative(c.Workspace, path))
-		}
+	if base == "" {
+		return nil
 	}
-	texts, err := base.ReadThroughLinks(ctx, names)
+	paths := slices.Concat([]string{buildFile, filepath.Join(e.Workspace, ".bazelversion")}, e.module.paths, e.options.paths)
+	before, err := e.at(ctx, base, paths...)
 	if err != nil {
 		return err
 	}
-	withLF := strings.NewReplacer("\r\n", "\n").Replace
-	for _, name := range names {
-		text, _ := c.files.read(filepath.Join(c.Workspace, name)) // a missing file equals an empty one
-		if withLF(text) != withLF(string(texts[name])) {
-			return unsupported("%s differs from the base", name)
+	for _, file := range paths {
+		if e.differs(before, file) {
+			return unsupported("%s differs from the base", fsutil.Relative(e.Workspace, file))
 		}
 	}
+	if e.module.hasOtherDeps && !e.keepsFactsOfOtherModules(before) {
+		return unsupported("another Bazel module may require a package that only the base has locked")
+	}
 	return nil
+}
+
+// hasOnlyGainedFacts reports whether a commit requires the same packages as the checkout, but lacks a fact. The check then fails if a build
+// has added that fact, and passes if the lock target has. Only Bazel's output base tells which; see locktarget.unlockedInCommit.
+func (e evaluated) hasOnlyGainedFacts(commit checkout, buildFile string) bool {
+	for file := range commit.files.texts {
+		if filepath.Base(file) != lockfileName && file != buildFile && e.differs(commit, file) {
+			return false
+		}
+	}
+	committed, _ := commit.readFacts() // the lock file may be untracked
+	for key := range e.facts {
+		if committed[key] == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// keepsFactsOfOtherModules is false if a change may have deleted a fact that only another Bazel module needs. No trace of that module's tag
+// would be left, and a later build would select and trust the package anew. An upgrade also deletes facts, but those of our own packages.
+func (e evaluated) keepsFactsOfOtherModules(base checkout) bool {
+	before, err := base.readFacts()
+	if err != nil {
+		return false
+	}
+	hasDeleted := false
+	for key := range before {
+		if e.facts[key] != nil {
+			continue
+		}
+		if fact.ParseKey(key).Topic == fact.SelectionTopic { // several modules' requirements may have selected one version
+			return false
+		}
+		hasDeleted = true
+	}
+	if hasDeleted {
+		_, err = base.runExtension(e.rules) // it fails for a package that is not our own
+	}
+	return err == nil
+}
+
+// at returns the checkout with a revision's text of each file that has been read, and of some more. A missing file is empty.
+func (c checkout) at(ctx context.Context, revision string, more ...string) (checkout, error) {
+	commit, err := git.At(c.Workspace, revision)
+	if commit == nil || err != nil || commit.Resolve(ctx) != nil {
+		return c, unsupported("Git does not know the revision %s", revision)
+	}
+	var names []string
+	for _, file := range slices.AppendSeq(slices.Clone(more), maps.Keys(c.files.texts)) {
+		if fsutil.IsWithin(c.Workspace, file) {
+			names = append(names, fsutil.Relative(c.Workspace, file))
+		}
+	}
+	texts, err := commit.ReadThroughLinks(ctx, names)
+	c.files, c.Warn = newFiles(c.Workspace, func(string) {}), func(string) {}
+	for _, name := range names {
+		c.files.texts[filepath.Join(c.Workspace, name)] = string(texts[name])
+	}
+	return c, err
+}
+
+// differs compares a file with that of a result of at. Git may have converted its line endings. A file outside the workspace is the same.
+func (c checkout) differs(other checkout, file string) bool {
+	text, _ := c.files.read(file) // a missing file equals an empty one
+	return strings.ReplaceAll(text, "\r\n", "\n") != strings.ReplaceAll(other.files.texts[file], "\r\n", "\n")
 }

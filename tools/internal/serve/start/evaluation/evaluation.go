@@ -22,6 +22,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/rulesarchive"
 	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 	"rules_tf_mirror/tools/internal/serve/packages/ondemand"
 	"rules_tf_mirror/tools/internal/serve/packages/store"
@@ -87,6 +88,7 @@ var errDeleted = errors.New("only Bazel's output base tells whether the lock fil
 type evaluated struct {
 	checkout
 	served
+	rules rulesarchive.Files
 }
 
 func evaluate(r Request, watch func(file string)) (evaluated, error) {
@@ -99,7 +101,7 @@ func evaluate(r Request, watch func(file string)) (evaluated, error) {
 		return evaluated{}, err
 	}
 	s, err := c.runExtension(rules)
-	return evaluated{c, s}, err
+	return evaluated{c, s, rules}, err
 }
 
 func (e evaluated) result() (result, error) {
@@ -132,7 +134,7 @@ type checkout struct {
 
 // readCheckout reads all of its files, even after an error.
 func readCheckout(r Request, watch func(file string)) (c checkout, _ error) {
-	c = checkout{Request: r, files: &files{workspace: r.Workspace, watch: watch, texts: map[string]string{}}}
+	c = checkout{Request: r, files: newFiles(r.Workspace, watch)}
 	var moduleErr, optionsErr error
 	c.module, moduleErr = runModuleFile(c.files)
 	c.options, optionsErr = readOptions(r, c.module.rulesName, watch)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -327,34 +328,63 @@ func TestOnlyAVendorDirectoryKeepsBazelsRepositories(t *testing.T) {
 	}
 }
 
-func TestCheckNeedsTheFilesOfItsBase(t *testing.T) {
+func commits(b *bed) {
+	commit := exec.Command("sh", "-c", "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty")
+	commit.Dir = b.Dir
+	b.Must(commit.Run())
+}
+
+// forgets deletes the facts whose keys contain a text.
+func forgets(text string) func(*bed) {
+	return func(b *bed) {
+		maps.DeleteFunc(b.Facts, func(key string, _ any) bool { return strings.Contains(key, text) })
+		b.SaveFacts()
+	}
+}
+
+func TestWhichRunsOfTheLockTargetNeedNoBazel(t *testing.T) {
+	const every, noBase, noCheck = "view preview check base", "view preview check", "view preview"
+	runs := map[string]LockRun{"view": {IsView: true}, "preview": {}, "check": {IsCheck: true}, "base": {IsCheck: true, Base: "refs/tags/base"}}
+	hasDep := appends("MODULE.bazel", `bazel_dep(name = "dep")`)
+	upgrades := all(func(b *bed) { b.LockProvider(evaluationtest.Widget, "1.1.0") }, forgets("/1.0.0"),
+		replaces("providers.json", "1.0.0", "1.1.0"))
+	selects := func(b *bed) {
+		b.Facts["resolve/"+evaluationtest.Widget+"/~> 1.0"] = map[string]string{"version": "1.0.0"}
+		b.SaveFacts()
+	}
 	for name, c := range map[string]struct {
 		before, after func(*bed)
-		isAccepted    bool
+		want          string
 	}{
-		"other files differ":  {all(), appends("providers.json", ""), true},
-		"CRLF":                {all(), replaces("MODULE.bazel", "\n", "\r\n"), true},
-		"MODULE.bazel":        {all(), appends("MODULE.bazel", ""), false},
-		"an include":          {all(), appends("tf.MODULE.bazel", ""), false},
-		"the lock file":       {all(), appends("MODULE.bazel.lock", ""), false},
-		"the BUILD file":      {all(), appends("BUILD.bazel", ""), false},
-		"the choice of Bazel": {all(), appends(".bazelversion", "7.0.0"), false},
-		"an rc file":          {all(), appends(".bazelrc", "common --later"), false},
-		"a local module":      {appends("MODULE.bazel", `local_path_override(module_name = "a", path = "a")`), all(), false},
-		"an attribute":        {replaces("BUILD.bazel", "(name", "(lock_files = True, name"), all(), false},
-		"a macro of the team": {replaces("BUILD.bazel", "@rules_tf_mirror//tf:", "//:"), all(), false},
-		"another name":        {replaces("BUILD.bazel", `"providers_lock"`, `"other"`), all(), false},
+		"other files differ":       {all(), appends("providers.json", ""), every},
+		"CRLF":                     {all(), replaces("MODULE.bazel", "\n", "\r\n"), every},
+		"an upgrade":               {all(), all(upgrades, commits), every},
+		"an uncommitted upgrade":   {all(), upgrades, every},
+		"an upgrade beside a dep":  {hasDep, all(upgrades, commits), every},
+		"a dep's deleted package":  {all(hasDep, locksGadget), all(forgets(gadget), commits), noBase},
+		"a dep's deleted choice":   {all(hasDep, selects), all(forgets("resolve/"), commits), noBase},
+		"facts that a build added": {replaces("providers.json", "]", `, "acme/gadget:2.0.0"]`), locksGadget, noCheck},
+		"MODULE.bazel":             {all(), appends("MODULE.bazel", ""), noBase},
+		"an include":               {all(), appends("tf.MODULE.bazel", ""), noBase},
+		"the BUILD file":           {all(), appends("BUILD.bazel", ""), noBase},
+		"the choice of Bazel":      {all(), appends(".bazelversion", "7.0.0"), noBase},
+		"an rc file":               {all(), appends(".bazelrc", "common --later"), noBase},
+		"a local module":           {appends("MODULE.bazel", `local_path_override(module_name = "a", path = "a")`), all(), "view"},
+		"an attribute":             {replaces("BUILD.bazel", "(name", "(lock_files = True, name"), all(), ""},
+		"a macro of the team":      {replaces("BUILD.bazel", "@rules_tf_mirror//tf:", "//:"), all(), ""},
+		"another name":             {replaces("BUILD.bazel", `"providers_lock"`, `"other"`), all(), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
-			c.before(b)
-			commit := exec.Command("sh", "-c", "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm a")
-			commit.Dir = b.Dir
-			b.Must(commit.Run())
+			all(c.before, commits)(b)
+			b.Must(exec.Command("git", "-C", b.Dir, "tag", "base").Run())
 			c.after(b)
-			check, err := ForCheck(t.Context(), b.request(), "//:providers_lock", "HEAD")
-			if (err == nil) != c.isAccepted || c.isAccepted && !slices.Contains(check.Args, b.Path("providers.json")) {
-				t.Errorf("got %q and %v", check.Args, err)
+			for kind, run := range runs {
+				run.Target = "//:providers_lock"
+				command, err := ForLockTarget(t.Context(), b.request(), run)
+				if slices.Contains(command.Args, b.Path("providers.json")) != strings.Contains(c.want, kind) {
+					t.Errorf("%s: got %q and %v", kind, command.Args, err)
+				}
 			}
 		})
 	}

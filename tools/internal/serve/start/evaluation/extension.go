@@ -29,7 +29,8 @@ type served struct {
 	Manifest          json.RawMessage  `json:"manifest"`
 	DefaultMirrorJSON string           `json:"default_mirror_json"`
 
-	request struct { // of Manifest
+	facts   fact.Facts // of the lock file
+	request struct {   // of Manifest
 		LocalTool       string   `json:"local_tool"`
 		OtherMirrorJSON []string `json:"other_mirror_json"`
 	}
@@ -52,6 +53,7 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 	if s, err = c.callSettings(i); err != nil {
 		return s, err
 	}
+	s.facts = stored
 	if c.module.hasOtherDeps && hasOtherPackages(stored, s.Settings.Mirror) {
 		return s, unsupported("another Bazel module may require a locked package")
 	}

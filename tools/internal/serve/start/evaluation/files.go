@@ -20,6 +20,10 @@ type files struct {
 	texts     map[string]string // all that was read, by path
 }
 
+func newFiles(workspace string, watch func(file string)) *files {
+	return &files{workspace: workspace, watch: watch, texts: map[string]string{}}
+}
+
 func (f *files) stat(file string) (os.FileInfo, error) {
 	if !fsutil.IsWithin(f.workspace, file) {
 		return nil, unsupported("%s is outside the workspace", file)
