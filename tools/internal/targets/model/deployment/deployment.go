@@ -7,7 +7,6 @@ package deployment
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/zclconf/go-cty/cty"
 
@@ -50,7 +49,7 @@ type Deployment struct {
 // Files returns the files with values that the attributes name.
 func (d Deployment) Files() []string {
 	files := slices.Concat(d.VarFiles, d.BackendFiles)
-	for _, name := range FlagFiles(d.environ()) {
+	for _, name := range tfcli.FlagFiles(d.environ().Get) {
 		if !path.IsAbs(name) {
 			files = append(files, path.Join(d.Module, name))
 		}
@@ -74,17 +73,4 @@ func (d Deployment) environ() (environ process.Env) {
 func (d Deployment) flags(command string, names ...string) []tfcli.Flag {
 	line, _ := tfcli.Parse([]string{command}, func(name string) string { return d.Env[name] }) // a run reports the error
 	return line.Only(names...)
-}
-
-// FlagFiles returns the files that TF_CLI_ARGS* names, as they are written.
-func FlagFiles(environ process.Env) (files []string) {
-	for _, command := range []string{"init", "plan", "apply", "destroy"} {
-		line, _ := tfcli.Parse([]string{command}, environ.Get) // a run reports the error
-		for _, flag := range line.Only("var-file", "backend-config", "target-file", "exclude-file") {
-			if flag.Name != "backend-config" || !strings.Contains(flag.Value, "=") {
-				files = append(files, flag.Value)
-			}
-		}
-	}
-	return files
 }

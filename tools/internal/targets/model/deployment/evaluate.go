@@ -15,22 +15,30 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/xslices"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // Evaluated is a deployment with its values applied.
 type Evaluated struct {
 	Deployment
-	State      State
+	State      stateaddr.State
 	References []config.Reference
 	Unreadable []string          // the variable and backend files that would have mattered
 	Context    stateaddr.Context // of its references
 
 	EncryptsState bool // by its configuration
+}
+
+// ResolveLinks is statelink.Resolve for deployments.
+func ResolveLinks(all []*Evaluated) ([]statelink.Link, []statelink.Unresolved) {
+	return statelink.Resolve(xslices.Map(all, func(e *Evaluated) statelink.Root {
+		return statelink.Root{Label: e.Label, State: e.State, References: e.References, Context: e.Context}
+	}))
 }
 
 // Evaluator evaluates the deployments of one workspace. It reads each module and each file once.
@@ -121,14 +129,14 @@ func (e *Evaluator) Evaluate(d Deployment) *Evaluated {
 	}
 	backend, references := m.config.Evaluate(values)
 	result.References = references
-	environ := append(process.Env{"TF_CLOUD_ORGANIZATION=" + ShellOrganization}, d.environ()...)
+	environ := append(process.Env{"TF_CLOUD_ORGANIZATION=" + stateaddr.ShellOrganization}, d.environ()...)
 	result.Context = stateaddr.Context{Dir: filepath.Join(e.checkout, d.Module), Checkout: e.checkout, Environ: environ}
 	if isStateKnown {
 		backend = cmp.Or(d.Backend, backend, &config.Backend{Type: tfcli.Local})
 		own := result.Context
 		own.Dir = filepath.Join(e.checkout, bazellabel.Package(d.Label))
 		own.Workspace = workspace
-		result.State = Locate(backend.Type, e.settings(d, backend), own)
+		result.State = stateaddr.Locate(backend.Type, e.settings(d, backend), own)
 	}
 	return result
 }

@@ -3,7 +3,7 @@ package deployment
 import (
 	"fmt"
 
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
 // Snapshot has the roots of a workspace at one time. Addresses alone make a valid one.

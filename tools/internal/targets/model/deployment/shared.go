@@ -8,7 +8,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
 // Shared is a state that roots with different modules or values have. Each would destroy the resources of the others.
@@ -29,10 +29,10 @@ func (s Shared) String() string {
 
 // FindShared compares the addresses that the code alone determines. hadState, which may be nil, tells the roots that had theirs before.
 func (e *Evaluator) FindShared(all []*Evaluated, hadState func(label string) bool) (shared []Shared) {
-	index, byLabel := Index{}, map[string]Deployment{}
+	index, byLabel := stateaddr.Index{}, map[string]Deployment{}
 	for _, root := range all {
 		if root.State.IsDetermined() {
-			index.Add(root)
+			index.Add(root.Label, root.State.Address)
 			byLabel[root.Label] = root.Deployment
 		}
 	}

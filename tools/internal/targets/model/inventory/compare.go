@@ -5,7 +5,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/moved"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
 // Root is a root that exists now, or that sync is about to write.

@@ -11,8 +11,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/moved"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // at returns the entry of a root whose directive has generated its key.

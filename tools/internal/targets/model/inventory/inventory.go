@@ -31,12 +31,12 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // Inventory is the content of the file.
@@ -251,7 +251,7 @@ func (e Entry) HasAddress(a stateaddr.Address) bool {
 }
 
 // IsWhole reports whether the code gives all of the address.
-func (e Entry) IsWhole() bool { return !deployment.IsOutline(e.State) }
+func (e Entry) IsWhole() bool { return !stateaddr.IsOutline(e.State) }
 
 // namesOneState reports whether every rule with the entry's spelling has the same state. That does not hold if the shell completes the
 // address, or for a file that goes with its directory.

@@ -6,8 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 func TestCompareStates(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
 )

@@ -9,9 +9,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/scope"
 )

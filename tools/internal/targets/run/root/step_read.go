@@ -6,8 +6,8 @@ import (
 	"maps"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/session"

@@ -4,8 +4,8 @@ package savedplan
 import (
 	"cmp"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // Outcome is how planning has ended.

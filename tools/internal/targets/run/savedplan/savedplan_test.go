@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 func flags(t *testing.T, text string) Flags {

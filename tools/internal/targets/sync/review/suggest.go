@@ -9,10 +9,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/xslices"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/sync/advice"
 	"rules_tf_mirror/tools/internal/targets/sync/rootset"
 )
@@ -158,7 +158,7 @@ func (a adviser) dropMentioned(files map[string]bool) {
 		for _, entry := range env.List {
 			environ = append(environ, buildtree.Plain(entry))
 		}
-		for _, name := range deployment.FlagFiles(environ) {
+		for _, name := range tfcli.FlagFiles(environ.Get) {
 			delete(files, path.Join(r.Module.Path, name))
 			delete(files, path.Clean(name))
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
@@ -63,11 +64,11 @@ func (e Evaluator) Evaluate(r *Root) *deployment.Evaluated {
 }
 
 // DefaultState returns the state that a root without attributes would have.
-func (e Evaluator) DefaultState(d *Dir) deployment.State {
+func (e Evaluator) DefaultState(d *Dir) stateaddr.State {
 	return e.Evaluate(&Root{pkg: d, Module: d}).State
 }
 
 // NamesWorkspace reports whether a hosted backend has one workspace, whatever is selected.
-func NamesWorkspace(state deployment.State) bool {
+func NamesWorkspace(state stateaddr.State) bool {
 	return tfcli.Backend{Type: state.Type}.IsHosted() && state.Address.IsKnown()
 }

@@ -1,9 +1,9 @@
 package rootset
 
 import (
+	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
 
 // Links describes which roots read the states of which.

@@ -10,10 +10,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 )
 
@@ -133,7 +133,7 @@ func staysOnServer(s environment.Setting, generated string) bool {
 	case strings.Contains(value, "://"):
 		return haveOneOrigin(value, generated)
 	case s.Attribute == environment.BackendConfigAttribute:
-		return deployment.IsLocating(s.Key)
+		return stateaddr.IsLocating(s.Key)
 	}
 	return s.Attribute == environment.WorkspaceAttribute || generated != ""
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
 
 const inferredComment = "# inferred"
@@ -148,7 +148,7 @@ func (e Evaluator) findLinks(roots []*Root) ([]statelink.Link, []statelink.Unres
 			evaluated = append(evaluated, e.Evaluate(r))
 		}
 	}
-	return statelink.Resolve(evaluated)
+	return deployment.ResolveLinks(evaluated)
 }
 
 // writtenOrder returns the order that is not for sync to change, and the entries that it has inferred before.

@@ -9,11 +9,10 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/xslices"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.
@@ -65,9 +64,9 @@ func (e Evaluator) groupByState(all []*Root) map[string][]*Root {
 			hasNewRoot[outline] = hasNewRoot[outline] || r.isNew
 		}
 	}
-	byState, states := map[string][]*Root{}, deployment.Index{}
+	byState, states := map[string][]*Root{}, stateaddr.Index{}
 	for _, r := range all {
-		states.Add(e.Evaluate(r))
+		states.Add(r.Label(), e.Evaluate(r).State.Address)
 		key := e.stateKey(r, states)
 		if outline := e.Evaluate(r).State.Outline(); isKept[outline] && hasNewRoot[outline] {
 			key = outline.String()
@@ -102,7 +101,7 @@ func (e Evaluator) adviseOn(roots []*Root) string {
 }
 
 // stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.
-func (e Evaluator) stateKey(r *Root, states deployment.Index) string {
+func (e Evaluator) stateKey(r *Root, states stateaddr.Index) string {
 	state := e.Evaluate(r).State
 	if labels := states.Find(state.Address); len(labels) > 0 {
 		return labels[0]

@@ -8,10 +8,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/xslices"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
@@ -36,7 +36,7 @@ func (c *Change) flagFiles(dir string, root *graph.Rule) (files []string) {
 	if err != nil || c.Caller == "" {
 		caller = c.workspace
 	}
-	for _, name := range slices.Concat(deployment.FlagFiles(c.options.Inputs.Environ), deployment.FlagFiles(own)) {
+	for _, name := range slices.Concat(tfcli.FlagFiles(process.Env(c.options.Inputs.Environ).Get), tfcli.FlagFiles(own.Get)) {
 		files = append(files, filepath.ToSlash(fsutil.Absolute(dir, name)), filepath.ToSlash(fsutil.Absolute(caller, name)))
 	}
 	return files

@@ -18,9 +18,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -102,7 +102,7 @@ func (r *Rollout) explainRelocation(root *Root) string {
 // migration needs no record of the former backend, which a new checkout and a renamed target lack.
 func (r *Rollout) migration(root *Root) string {
 	former := root.Former.State
-	if deployment.IsOutline(former) {
+	if stateaddr.IsOutline(former) {
 		return r.migrationByFile(root)
 	}
 	advice := stateaddr.MigrationAdvice(root.Label, former, root.State) + "\n"

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/targets/run/savedplan"
@@ -46,7 +46,7 @@ func TestAdvisedMigration(t *testing.T) {
 		"remote":                    {"s3", "b/env=prod", "", []string{"init -migrate-state -from=s3:b/env=prod"}},
 		"local":                     {"local", "db/prod.tfstate", "", []string{"init -migrate-state -from=local:db/prod.tfstate"}},
 		"bucket from the shell":     {"s3", "key=db/prod", "", byFile},
-		"organization in the shell": {"cloud", deployment.ShellOrganization + "/db", "", byFile},
+		"organization in the shell": {"cloud", stateaddr.ShellOrganization + "/db", "", byFile},
 		"only a workspace":          {"kubernetes", "workspace=prod", "", byFile},
 		"unknown":                   {"oss", "", "", byFile},
 		"another root's now":        {"s3", "b/old", "//other:tf", nil},

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/terminal"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"

@@ -1,6 +1,6 @@
 package scope
 
-import "rules_tf_mirror/tools/internal/targets/model/statelink"
+import "rules_tf_mirror/tools/internal/format/statelink"
 
 // UnorderedReaders returns the references by which a root reads the state of another that is not among its upstream roots.
 func (s *Selection) UnorderedReaders(c Criteria) ([]statelink.Link, error) {

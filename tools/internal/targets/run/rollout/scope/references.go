@@ -7,9 +7,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/statelink"
 )
 
 // Unresolved describes the references to other states that the order of the graph's roots may not account for: those
@@ -76,6 +76,6 @@ func (s *Selection) Evaluator(tool provider.Tool) *deployment.Evaluator {
 // references returns the links among roots that the graph does not order, and the references that are no links.
 func (s *Selection) references(roots []*deployment.Evaluated) (unordered []statelink.Link, unresolved []statelink.Unresolved) {
 	labels := xslices.Map(roots, func(e *deployment.Evaluated) string { return e.Label })
-	links, unresolved := statelink.Resolve(roots)
+	links, unresolved := deployment.ResolveLinks(roots)
 	return slices.DeleteFunc(links, statelink.Order(s.Graph.Upstream(labels)).Has), unresolved
 }

@@ -16,10 +16,10 @@ import (
 	"os/exec"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/savedplan"
 	"rules_tf_mirror/tools/internal/targets/run/usercheck"
 )

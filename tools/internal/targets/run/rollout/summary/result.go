@@ -5,10 +5,10 @@ package summary
 import (
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/terminal"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/usercheck"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // planned returns a root whose plan has some changes of each action.

@@ -3,8 +3,8 @@ package backend
 import (
 	"context"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/runner"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // factors are all that the decision about an init depends on.

@@ -9,12 +9,11 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/migration"
 )
@@ -52,7 +51,7 @@ func (g *Plans) locate(l inventory.Left) leftPlace {
 		return place
 	}
 	place.source = migration.NewSource(b, migration.Guessed, old, workspace)
-	isElsewhere := old.Type != tfcli.Local && !deployment.IsOutline(l.State) && !place.isSelected &&
+	isElsewhere := old.Type != tfcli.Local && !stateaddr.IsOutline(l.State) && !place.isSelected &&
 		place.source.Address.Location != l.State.Location
 	if isElsewhere { // as in another database
 		place.obstacle = errOtherServer
@@ -83,9 +82,9 @@ func reach(l inventory.Left, own tfcli.Backend) (old tfcli.Backend, workspace st
 	if l.State.Backend != own.Type {
 		return old, workspace, errOtherServer
 	}
-	settings := deployment.OutlinedSettings(l.State)
+	settings := stateaddr.OutlinedSettings(l.State)
 	delete(settings, "workspace")
-	if !deployment.IsOutline(l.State) {
+	if !stateaddr.IsOutline(l.State) {
 		whole, reached, err := stateaddr.Reach(l.State.Reference(), "")
 		if err != nil {
 			return old, workspace, err
@@ -95,7 +94,7 @@ func reach(l inventory.Left, own tfcli.Backend) (old tfcli.Backend, workspace st
 	}
 	for name, value := range settings {
 		isOwn := value == nil || settings.Text(name) == own.Config.Text(name)
-		isLocating := deployment.IsLocating(name) || name == "address" // see sharesServer
+		isLocating := stateaddr.IsLocating(name) || name == "address" // see sharesServer
 		if !isOwn && !isLocating || name == "bucket" && !plainName.MatchString(settings.Text(name)) {
 			return old, workspace, errOtherServer
 		}

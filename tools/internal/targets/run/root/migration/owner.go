@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"

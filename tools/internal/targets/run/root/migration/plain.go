@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 )
 

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )

@@ -8,10 +8,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/inuse"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/compat"
 	"rules_tf_mirror/tools/internal/targets/run/root/guard"

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/migration"
 )

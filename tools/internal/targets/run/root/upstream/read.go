@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/parallel"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
 )

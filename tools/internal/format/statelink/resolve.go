@@ -11,11 +11,18 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/xslices"
-	"rules_tf_mirror/tools/internal/targets/model/deployment"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
+
+// Root is a root module or a Terragrunt unit, with values for its variables.
+type Root struct {
+	Label      string // any name that is unique
+	State      stateaddr.State
+	References []config.Reference
+	Context    stateaddr.Context // of its references
+}
 
 // Link says that one root reads the state of another.
 type Link struct{ Reader, Upstream string }
@@ -35,10 +42,10 @@ type Unresolved struct {
 type service struct{ host, organization string }
 
 // Resolve returns the distinct links among roots, and the other references. A root's references to itself are neither.
-func Resolve(roots []*deployment.Evaluated) (links []Link, unresolved []Unresolved) {
-	index, services := deployment.Index{}, []service(nil)
+func Resolve(roots []Root) (links []Link, unresolved []Unresolved) {
+	index, services := stateaddr.Index{}, []service(nil)
 	for _, e := range roots {
-		index.Add(e)
+		index.Add(e.Label, e.State.Address)
 		if s, ok := serviceOf(e.State); ok && !slices.Contains(services, s) {
 			services = append(services, s)
 		}
@@ -78,7 +85,7 @@ func Resolve(roots []*deployment.Evaluated) (links []Link, unresolved []Unresolv
 	return links, unresolved
 }
 
-func serviceOf(s deployment.State) (service, bool) {
+func serviceOf(s stateaddr.State) (service, bool) {
 	organization, _, _ := strings.Cut(s.Address.Location, "/")
 	return service{s.Address.Server, organization}, tfcli.Backend{Type: s.Type}.IsHosted() && s.Address.IsKnown()
 }
@@ -106,7 +113,7 @@ func addressesOf(r config.Reference, c stateaddr.Context, services []service) (a
 	if !settings.IsKnown() || settings.IsNull() || !isObject {
 		return nil
 	}
-	if a := deployment.Locate(backend, settings.AsValueMap(), c).Address; a.IsKnown() {
+	if a := stateaddr.Locate(backend, settings.AsValueMap(), c).Address; a.IsKnown() {
 		addresses = append(addresses, a)
 	}
 	return addresses
@@ -114,7 +121,7 @@ func addressesOf(r config.Reference, c stateaddr.Context, services []service) (a
 
 // hostedAddresses tries the services of all roots, since a provider block chooses the host and the default organization.
 func hostedAddresses(organization string, c stateaddr.Context, services []service) (addresses []stateaddr.Address) {
-	const shell = deployment.ShellOrganization
+	const shell = stateaddr.ShellOrganization
 	for _, s := range append([]service{{organization: cmp.Or(organization, shell)}}, services...) {
 		if organization == "" || strings.EqualFold(s.organization, organization) || strings.EqualFold(s.organization, shell) {
 			backend := tfcli.Backend{Type: tfcli.Cloud, Config: tfcli.Settings{"hostname": s.host, "organization": s.organization}}

@@ -1,4 +1,4 @@
-package deployment
+package stateaddr
 
 import (
 	"slices"
@@ -7,7 +7,6 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/targets/model/stateaddr"
 )
 
 // ShellOrganization stands for the organization that TF_CLOUD_ORGANIZATION names at run time.
@@ -17,23 +16,23 @@ const ShellOrganization = "$TF_CLOUD_ORGANIZATION"
 type State struct {
 	Type     string
 	Settings map[string]cty.Value
-	Address  stateaddr.Address
+	Address  Address
 }
 
 // Locate returns a state whose address is unknown if it depends on an unknown setting.
-func Locate(backend string, settings map[string]cty.Value, c stateaddr.Context) State {
-	assuming := func(text string) stateaddr.Address {
+func Locate(backend string, settings map[string]cty.Value, c Context) State {
+	assuming := func(text string) Address {
 		known, _ := cty.Transform(cty.ObjectVal(settings), func(_ cty.Path, value cty.Value) (cty.Value, error) {
 			if !value.IsKnown() && (value.Type() == cty.String || value.Type() == cty.DynamicPseudoType) {
 				return cty.StringVal(text), nil
 			}
 			return value, nil
 		})
-		return stateaddr.Of(tfcli.Backend{Type: backend, Config: tfcli.SettingsOf(known.AsValueMap())}, c)
+		return Of(tfcli.Backend{Type: backend, Config: tfcli.SettingsOf(known.AsValueMap())}, c)
 	}
 	s := State{Type: backend, Settings: settings, Address: assuming("one")}
 	if !cty.ObjectVal(settings).IsWhollyKnown() && !s.Address.Same(assuming("other")) {
-		s.Address = stateaddr.Address{}
+		s.Address = Address{}
 	}
 	return s
 }
@@ -56,7 +55,7 @@ func IsLocating(setting string) bool {
 }
 
 // OutlinedSettings returns the settings that the location of an outline consists of, with the workspace if it is not the default one.
-func OutlinedSettings(a stateaddr.Address) tfcli.Settings {
+func OutlinedSettings(a Address) tfcli.Settings {
 	settings := tfcli.Settings{}
 	name := ""
 	for part := range strings.SplitSeq(a.Location, ",") {
@@ -76,7 +75,7 @@ func isOutlined(setting string) bool {
 
 // Outline returns the address, to compare it with that of the same root at another time. If the shell completes the backend, or the
 // backend is not understood, the location consists of the settings that the code has, such as "key=db/prod".
-func (s State) Outline() stateaddr.Address {
+func (s State) Outline() Address {
 	if s.Address.IsKnown() || s.Address.Backend == "" {
 		return s.Address
 	}
@@ -97,11 +96,11 @@ func (s State) Outline() stateaddr.Address {
 		return s.Address
 	}
 	location := strings.Join(append(spell(placingSettings), parts...), ",")
-	return stateaddr.Address{Backend: s.Type, Location: location, Workspace: s.Address.Workspace}
+	return Address{Backend: s.Type, Location: location, Workspace: s.Address.Workspace}
 }
 
 // IsOutline reports whether an address that Outline has returned lacks a part of the location, so that no backend can be derived from it.
-func IsOutline(a stateaddr.Address) bool {
+func IsOutline(a Address) bool {
 	setting, _, isSpelled := strings.Cut(a.Location, "=")
 	isSettings := isSpelled && isOutlined(setting)
 	organization, _, _ := strings.Cut(a.Location, "/")
@@ -127,24 +126,4 @@ func (s State) IsPartial() bool {
 		return false
 	}
 	return len(s.Settings) == 0 || slices.Contains([]string{"azurerm", "consul", "gcs", tfcli.Remote, "s3"}, s.Type)
-}
-
-// Index finds roots by their state.
-type Index map[string][]*Evaluated // by location
-
-// Add adds a root, unless its state is unknown.
-func (x Index) Add(e *Evaluated) {
-	if a := e.State.Address; a.IsKnown() {
-		x[a.Location] = append(x[a.Location], e)
-	}
-}
-
-// Find returns the labels of the roots that have a state.
-func (x Index) Find(a stateaddr.Address) (labels []string) {
-	for _, e := range x[a.Location] {
-		if e.State.Address.Same(a) {
-			labels = append(labels, e.Label)
-		}
-	}
-	return labels
 }
