@@ -23,6 +23,10 @@ type LockOptions struct {
 	Typed           []string // the user's flags, each as one word
 	Upgrade         pin.Upgrade
 	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
+	Edit            bool // rewrite the refs and constraints that prevent the Upgrade; see lock_edit.go
+
+	tags   map[string]string                                  // as in pinedit.Request
+	review func(*pin.Catalog, choice, *verifier.Report) error // may stop a run before it writes; nil without Edit
 
 	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 	dir    string            // the working directory, relative to the workspace
@@ -35,12 +39,20 @@ type LockOptions struct {
 // only the lists that have versions already.
 func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*LockReport, error) {
 	o.optional = optional
-	writes := o.Lock.Mode == verifier.Write
-	release, err := o.reserve(ctx, o.MirrorJSON, writes)
+	release, err := o.reserve(ctx, o.MirrorJSON, o.Lock.Mode == verifier.Write)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
+	if o.Edit {
+		return o.lockWithEdits(ctx)
+	}
+	return o.lockReserved(ctx)
+}
+
+// lockReserved is one run, in a checkout that no other run writes.
+func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
+	writes := o.Lock.Mode == verifier.Write
 	g, err := gatherForLock(ctx, o, writes)
 	if err != nil {
 		return nil, err
@@ -60,6 +72,9 @@ func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*Loc
 	var v verifier.Verifier
 	defer v.Close()
 	result, err := verifyForLock(ctx, &g, &v, catalog, asked)
+	if err == nil && o.review != nil {
+		err = o.review(catalog, result.final, result.verified)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -159,6 +159,9 @@ func (o *LockOptions) addUpgrade(text string) error {
 		o.Upgrade.All = true
 		return nil
 	}
+	if o.Edit && o.addTagUpgrade(text) {
+		return nil
+	}
 	text, err := expandModuleName(text, o.Lock.Request)
 	if err != nil {
 		return err
@@ -292,8 +295,8 @@ func expandModuleName(text string, request *fact.Request) (string, error) {
 		lines = append(lines, "several modules or refs have that name. Pass one or more of these:\n    "+strings.Join(distinct(flags), "\n    "))
 	}
 	for _, repository := range distinct(tagged) {
-		lines = append(lines, fmt.Sprintf("%s is called at a tag or commit, so edit the ref in its source. To list those lines, run:\n    %s",
-			module.Shown(repository), hub.LockCommand(shell.Word("--why="+repository))))
+		lines = append(lines, fmt.Sprintf("%s is called at a tag or commit, so edit the ref in its source, or add --edit for a tag. "+
+			"To list those lines, run:\n    %s", module.Shown(repository), hub.LockCommand(shell.Word("--why="+repository))))
 	}
 	return "", errors.New(strings.Join(lines, "\n"))
 }

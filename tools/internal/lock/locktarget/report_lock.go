@@ -8,6 +8,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/pinedit"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -28,6 +29,10 @@ type LockReport struct {
 	Sides    []resolution.Disputed // what the sides of a merge in progress have locked differently; nil in a check
 	Written  []string              // the paths of the files that the run changes, or would change without DryRun
 	Removed  []string              // those of Written that it deletes
+
+	PinEdits   []pinedit.Edit // of --edit
+	PinDiff    []string       // their lines, in a dry run
+	IsEditable bool           // --edit would take some of HeldBack
 
 	IsFirst     bool     // nothing was locked before
 	Deleted     []string // the lockfile or mirror_json, if the user has deleted it since HEAD
@@ -182,6 +187,7 @@ type LockJSON struct {
 	Kept        []pin.StateProvider   `json:"kept,omitempty"`
 	Waiting     []source.Wait         `json:"waiting,omitempty"`
 	HeldBack    []HeldBack            `json:"held_back,omitempty"`
+	Edits       []pinedit.Edit        `json:"edits,omitempty"`
 	Warnings    []string              `json:"warnings"`
 
 	Counterparts []pin.Pairing     `json:"counterparts,omitempty"`
@@ -196,7 +202,7 @@ func (r *LockReport) WriteJSON(w io.Writer) error {
 	out := LockJSON{
 		Schema: fact.Schema, Providers: append([]verifier.Row{}, r.Rows...), Differences: []verifier.Difference{},
 		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
-		HeldBack: r.HeldBack, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
+		HeldBack: r.HeldBack, Edits: r.PinEdits, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
 		Counterparts: r.Counterparts, Alternatives: alternativesJSON(r.Alternatives), Notes: r.Notes, Merge: r.Sides,
 	}
 	for _, d := range r.Differences {

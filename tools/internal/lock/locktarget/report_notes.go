@@ -25,6 +25,9 @@ var largeProviders = []string{"alicloud", "aws", "awscc", "azapi", "azurerm", "g
 // manyVersions is more than the two that an upgrade has on its way from dev to prod.
 const manyVersions = 3
 
+const idleUpgradeNote = "--upgrade edits no constraint, exact version or Git ref. --outdated lists the releases that need such an edit, " +
+	"and --edit upgrades exact versions and tags."
+
 // notes returns what the lock target says after its result. Each follows from a change or a flag, so a plain lock does not repeat it once
 // the change is committed.
 func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines []string) {
@@ -33,7 +36,7 @@ func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines
 	}
 	lines = append(otherToolNotes(g, c.plan, report), templateNotes(g, report.Facts)...)
 	if isIdleUpgrade(c.plan.Upgrade, report) {
-		lines = append(lines, "--upgrade edits no constraint, exact version or Git ref. --outdated lists the releases that need such an edit.")
+		lines = append(lines, idleUpgradeNote)
 	}
 	if c.plan.HandWritten {
 		return lines

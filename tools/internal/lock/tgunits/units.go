@@ -71,6 +71,8 @@ type Units struct {
 	Deployed       map[string]bool    // the directories of the units, without templates and files that are only included
 	Known          map[string]bool    // by the directory of each unit, whether it is read in full
 
+	Evaluator *terragrunt.Evaluator // that has seen the stacks; nil without units
+
 	Templates   Templates
 	Unavailable []Unavailable
 	Omitted     []string // for each unit or stack block that is not locked, the directory of its stack file
@@ -168,7 +170,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	result := Units{Declared: slices.Clone(shared.declared), CopiesFrom: map[string][]string{}, Inputs: map[string]config.Inputs{}}
 	result.Copies, result.Leftovers, result.Origins = map[string]config.Copy{}, map[string]bool{}, map[string]pin.Unit{}
 	result.Templates, result.Omitted, result.Listed = o.Templates, stacks.omitted, slices.Sorted(maps.Keys(stacks.isListed))
-	result.Unavailable = stacks.unavailable
+	result.Unavailable, result.Evaluator = stacks.unavailable, evaluator
 	var units []*unit
 	var parsed hclfile.ParsedFiles
 	for _, d := range dirs {

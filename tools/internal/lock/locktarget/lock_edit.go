@@ -1,0 +1,284 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/lock/buildfiles"
+	"rules_tf_mirror/tools/internal/lock/pinedit"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// --edit wraps an ordinary run. It finds the edits, verifies their packages, and writes them. The run then treats them as the user's, but
+// writes nothing unless they pass their review. Otherwise some edits are undone, and the run starts again.
+
+// addTagUpgrade reads --upgrade=NAME[:TAG] for a Git repository that is called at a release tag, and reports whether the text is that.
+// The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
+func (o *LockOptions) addTagUpgrade(text string) bool {
+	name, tag := text, ""
+	if i := strings.LastIndex(text, ":"); i >= 0 {
+		if _, version := module.TagVersion(text[i+1:]); version != "" && !strings.Contains(text[i:], "?") {
+			name, tag = text[:i], text[i+1:]
+		}
+	}
+	request := o.Lock.Request
+	typed, _ := module.ParseSource(name, request.Tool) // zero for a short name
+	var meant []string
+	hasTag := false
+	for _, m := range request.Modules {
+		s, err := module.ParseSource(module.WithoutCommit(m.Source), request.Tool)
+		switch {
+		case err != nil:
+			continue
+		case s.HasName(name) && !isToolOrProvider(name, request), typed.Package == s.Repository():
+			meant = xslices.AppendNew(meant, s.Repository())
+		case typed.Package == s.Package:
+			meant = xslices.AppendNew(meant, s.Package)
+		default:
+			continue
+		}
+		hasTag = hasTag || s.IsReleaseTag()
+	}
+	if !hasTag || len(meant) != 1 {
+		return false
+	}
+	if o.tags == nil {
+		o.tags = map[string]string{}
+	}
+	o.tags[meant[0]] = tag
+	return true
+}
+
+// quietly returns options for a further reading of the checkout, which must not repeat a notice.
+func (o LockOptions) quietly() LockOptions {
+	o.Lock.Notice = func(string) {}
+	return o
+}
+
+// findEdits reads the checkout as it is locked, and writes nothing.
+func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, error) {
+	g, err := gatherForLock(ctx, o.quietly(), false)
+	if err != nil {
+		return nil, g, err
+	}
+	g.input.Upgrade.All, g.input.Upgrade.Sources = false, nil
+	plan, err := settlePlan(ctx, &g, newCatalog(g), keepTemplates)
+	if err != nil {
+		return nil, g, err
+	}
+	o.Lock.Step("finding edits")
+	return pinedit.Find(ctx, pinedit.Request{
+		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Lock.Source, All: o.Upgrade.All, Sources: o.Upgrade.Sources, Tags: o.tags,
+	}), g, context.Cause(ctx)
+}
+
+// verifyWanted refuses the edits whose own packages fail, so that those never reach a file.
+func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error {
+	request := *g.Lock.Request
+	request.Tools = nil
+	if request.Providers, request.Modules = editor.Wanted(); len(request.Providers)+len(request.Modules) == 0 {
+		return nil
+	}
+	job := verifier.Job{Options: g.Lock, Record: g.record.inUse, IsPartial: true, Texts: g.texts}
+	job.Request, job.DependencyLocks = &request, nil
+	var v verifier.Verifier
+	defer v.Close()
+	report, err := v.Verify(ctx, job)
+	if err == nil {
+		editor.RefuseFailed(report.Failures)
+	}
+	return err
+}
+
+// lockWithEdits is lockReserved for --edit.
+func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
+	if o.MirrorJSON == "" {
+		return nil, errors.New("--edit requires mirror_json in tf.download, because it does not edit the requirements in MODULE.bazel")
+	}
+	editor, g, err := o.findEdits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	branches, err := editor.Branches()
+	if err != nil {
+		return nil, err
+	}
+	o.Upgrade.Sources = maps.Clone(o.Upgrade.Sources)
+	for _, branch := range branches {
+		o.Upgrade.Sources[branch] = cmp.Or(o.Upgrade.Sources[branch], "")
+	}
+	if err := verifyWanted(ctx, g, editor); err != nil {
+		return nil, err
+	}
+	var report *LockReport
+	if o.DryRun {
+		report, err = o.forEdits(editor).lockReserved(ctx)
+	} else if report, err = o.tryEdits(ctx, editor); report == nil { // nothing is locked
+		err = withRefusals(err, editor.Refusals())
+		return nil, errors.Join(err, editor.Undo())
+	}
+	if report == nil {
+		return nil, withRefusals(err, editor.Refusals())
+	}
+	report.addEdits(g, editor)
+	return report, err
+}
+
+// forEdits returns the options for the run that follows the edits. That run would refuse a named version which a constraint still excludes:
+// because the version has failed, which the report says, or because a dry run has not written the edit.
+func (o LockOptions) forEdits(editor *pinedit.Editor) LockOptions {
+	o.Upgrade.Sources = maps.Clone(o.Upgrade.Sources)
+	maps.DeleteFunc(o.Upgrade.Sources, func(source, version string) bool {
+		refusals := xslices.Filter(editor.Refusals(), func(r pinedit.Refusal) bool { return r.Source == source })
+		hasFailed := slices.ContainsFunc(refusals, func(r pinedit.Refusal) bool { return r.Err != nil })
+		isEdited := slices.ContainsFunc(editor.Edits(), func(edit pinedit.Edit) bool { return edit.Source == source })
+		return version != "" && (hasFailed || o.DryRun && isEdited && len(refusals) == 0)
+	})
+	return o
+}
+
+var errEditsChanged = errors.New("the review has changed the edits")
+
+// tryEdits locks with as many edits as pass their review. The report is nil if nothing is locked.
+func (o LockOptions) tryEdits(ctx context.Context, editor *pinedit.Editor) (*LockReport, error) {
+	o.review = func(catalog *pin.Catalog, final choice, verified *verifier.Report) error {
+		if editor.Review(trialOf(catalog, final, verified)) {
+			return errEditsChanged
+		}
+		return nil
+	}
+	for ; ctx.Err() == nil; o = o.quietly() {
+		if err := editor.Write(o.AfterWrite); err != nil {
+			return nil, err
+		}
+		if !editor.IsSettled() {
+			editor.Review(o.trial(ctx))
+			continue
+		}
+		report, err := o.forEdits(editor).lockReserved(ctx)
+		switch {
+		case errors.Is(err, errEditsChanged):
+		case report != nil, len(editor.Edits()) == 0:
+			return report, err
+		case !editor.Review(o.trial(ctx)): // the run has failed before its review, and no edit is to blame
+			return nil, err
+		}
+	}
+	return nil, context.Cause(ctx)
+}
+
+// trial chooses and verifies like a run, but does not stop for an invalid directory or an unfulfilled request.
+func (o LockOptions) trial(ctx context.Context) pinedit.Trial {
+	g, err := gatherForLock(ctx, o.quietly(), true)
+	if err != nil {
+		return pinedit.Trial{Err: err}
+	}
+	catalog := o.newCatalog(g)
+	c, err := choose(ctx, &g, catalog, lockCommand)
+	if err != nil {
+		return pinedit.Trial{Err: err}
+	}
+	if g.locks.checkLinks(g.checkout, c.staleLocks) != nil { // settle would fail, and not tell for which directory
+		return trialOf(catalog, c, &verifier.Report{})
+	}
+	var v verifier.Verifier
+	defer v.Close()
+	verified, final, err := settle(ctx, &g, &v, catalog, c)
+	if err != nil {
+		return pinedit.Trial{Err: err}
+	}
+	return trialOf(catalog, final, verified)
+}
+
+func trialOf(catalog *pin.Catalog, final choice, verified *verifier.Report) pinedit.Trial {
+	objections := func(c *pin.Consumer) []pin.Objection { return catalog.Objections(final.plan, verified.Facts, c) }
+	return pinedit.Trial{Plan: final.plan, Objections: objections}
+}
+
+// withRefusals adds to the error of a run why --edit has not prevented it.
+func withRefusals(err error, refusals []pinedit.Refusal) error {
+	var lines []string
+	for _, r := range refusals {
+		if r.Err == nil && !r.IsBeyond {
+			lines = append(lines, r.Place+" is not edited: "+firstLine(r.Reason))
+		}
+	}
+	if len(lines) == 0 {
+		return err
+	}
+	lines = printable.Abridge(distinct(lines), func(line string) (kind, _ string) { return "", line })
+	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
+}
+
+// addEdits lists the edits, and the refusals in place of what a promotion says about the same source and directory.
+func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
+	r.PinEdits = editor.Edits()
+	if g.DryRun {
+		r.PinDiff = editor.Diff()
+	}
+	r.Written = slices.Concat(distinct(xslices.Map(r.PinEdits, func(edit pinedit.Edit) string { return g.abs(edit.File) })), r.Written)
+	r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return note == idleUpgradeNote })
+	refusals, ordinary := editor.Refusals(), r.HeldBack
+	r.HeldBack = nil
+	for _, h := range ordinary {
+		dirs := slices.DeleteFunc(slices.Clone(h.Dirs), func(dir string) bool {
+			isSame := func(other pinedit.Refusal) bool {
+				return module.Shown(other.Source) == h.Source && other.Dir == dir && !other.IsBeyond
+			}
+			return g.DryRun && editor.Cures(h.Source, dir) || slices.ContainsFunc(refusals, isSame)
+		})
+		if len(dirs) > 0 || len(h.Dirs) == 0 {
+			h.Dirs = dirs
+			r.HeldBack = append(r.HeldBack, h)
+		}
+	}
+	for _, refusal := range refusals {
+		r.addRefusal(refusal)
+	}
+}
+
+func (r *LockReport) addRefusal(refusal pinedit.Refusal) {
+	held := HeldBack{
+		Source: module.Shown(refusal.Source), Version: refusal.Version, Dirs: []string{refusal.Dir}, Places: []string{refusal.Place},
+		Reason: "not edited: " + refusal.Reason,
+	}
+	if refusal.Err != nil {
+		row := verifier.FailedRow(held.Source, refusal.Err)
+		row.Version, held.Failure, held.Reason = held.Version, row.Error, firstLine(row.Error.Message)
+		if !slices.ContainsFunc(r.Rows, func(other verifier.Row) bool { return other.Error != nil && other.Error.Message == row.Error.Message }) {
+			r.Rows = append(r.Rows, row)
+		}
+	} else if refusal.IsProblem {
+		r.Problems = xslices.AppendNew(r.Problems, refusal.Place+" is not edited: "+refusal.Reason)
+	}
+	r.hold(held)
+}
+
+// AdviseEdit takes the results of Lock. If --edit would cure the error, it returns a hub.Correction in its place. If the flag would take
+// something that a promotion has left, it sets IsEditable.
+func AdviseEdit(ctx context.Context, optional buildfiles.Targets, o LockOptions, report *LockReport, err error) error {
+	o.optional = optional
+	hasPlaces := report != nil && slices.ContainsFunc(report.HeldBack, func(h HeldBack) bool { return len(h.Places) > 0 })
+	if !hasPlaces && !errors.Is(err, pin.ErrImpossibleUpgrade) || o.MirrorJSON == "" || o.Edit {
+		return err
+	}
+	editor, _, errFinding := o.findEdits(ctx)
+	switch {
+	case errFinding != nil || len(editor.Edits()) == 0:
+	case report != nil:
+		report.IsEditable = true
+	case len(editor.Refusals()) == 0:
+		return &hub.Correction{Reason: err.Error() + "\n--edit can replace those exact versions", New: []string{"--edit"}}
+	}
+	return err
+}
