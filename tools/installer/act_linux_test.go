@@ -34,7 +34,7 @@ func TestWorkflowsWithAct(t *testing.T) {
 			check  = "bazel run --lockfile_mode=error" + checkEvent
 		)
 		fromCache := []string{shortMirrorEvent, "terraform from cache"}
-		fallback := []string{"bazel run " + onDemand + targetEvent, "terraform from bazel"}
+		fallback := []string{fallbackEvent, "terraform from bazel"}
 		export := []string{shortCheckEvent, shortMirrorEvent}
 		exportFull := []string{withGo, check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle --", bundleEvent}
 		full := strings.Replace(matrix, "bundle: true", "bundle: full, repository-cache: ~/own", 1)

@@ -20,31 +20,32 @@ var actionFiles embed.FS
 
 // actionNames are what a workspace calls the things that the actions run.
 type actionNames struct {
-	rules      string // such as @rules_tf_mirror
 	hub        string // such as @tf_toolchains
 	lockTarget string // such as //:providers_lock
 }
 
 func (w workspace) actionNames() actionNames {
 	lock := cmp.Or(w.top.lockLabel(), w.module.namedLockTarget(), "//:"+lockTarget)
-	return actionNames{rules: w.module.repository(), hub: "@" + w.module.hubName(), lockTarget: lock}
+	return actionNames{hub: "@" + w.module.hubName(), lockTarget: lock}
 }
 
 const actionSettings = `# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
 # shellcheck shell=bash disable=SC2034 # steps.sh reads these variables
-rules=%s
 hub=%s
 lock_target=%s
 helper_checksums=%s
-helper_is_hosted=%t
+hosted_archive=%s
 `
 
 // actionOutputs returns the files of the actions. Only settings.sh differs between workspaces.
 func actionOutputs(names actionNames, d distribution) ([]output, error) {
 	checksums := xslices.Map(d.helpers, helper.sha256)
+	hostedArchive := "" // a committed one is in no cache
+	if d.url != "" {
+		hostedArchive = d.archive.integrity()
+	}
 	settings := fmt.Appendf(nil, actionSettings,
-		shell.Quote(names.rules), shell.Quote(names.hub), shell.Quote(names.lockTarget),
-		shell.Word(strings.Join(checksums, " ")), d.url != "")
+		shell.Quote(names.hub), shell.Quote(names.lockTarget), shell.Word(strings.Join(checksums, " ")), shell.Quote(hostedArchive))
 	outputs := []output{{name: path.Join(archiveDir, "actions/settings.sh"), content: settings}}
 	err := fs.WalkDir(actionFiles, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

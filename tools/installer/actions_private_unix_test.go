@@ -111,7 +111,7 @@ func TestActionsUploadNoPrivatePackageInPublic(t *testing.T) {
 		event    string
 	}{
 		"true":  {[]string{public, private}, bundleEvent},
-		"false": {[]string{public}, "bazel run " + onDemand + targetEvent},
+		"false": {[]string{public}, fallbackEvent},
 	} {
 		newJob := func() {
 			f.sh("rm -rf .cache events")

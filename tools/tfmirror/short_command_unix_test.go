@@ -174,6 +174,33 @@ func TestShortCommandResumesItsScript(t *testing.T) {
 	c.start(codeResumed, testtools.Helper(t), shortcommand.Outdated, "terraform", "plan")
 }
 
+func TestStartOfBazelHasOneReason(t *testing.T) {
+	c := newClone(t)
+	c.Append(".bazelrc", "common --override_module=rules_tf_mirror=/a")
+	for _, variable := range []string{"CI=true", shortcommand.ActionVariable + "=1"} {
+		c.env = isolate.Environ(c.home, variable)
+		for _, command := range [][]string{{"terraform", "plan"}, {"tflock", "--tree"}} {
+			_, messages := c.start(codeResumed, testtools.Helper(t), shortcommand.Kept, command...)
+			if strings.Count(messages, "\n") != 1 || !strings.Contains(messages, "--override_module") {
+				t.Errorf("%q with %s: want a line that names the option, got %q", command, variable, messages)
+			}
+		}
+	}
+}
+
+func TestActionsLearnWhetherTheirCacheIsComplete(t *testing.T) {
+	c := newClone(t)
+	check := func(code int, cache string) {
+		c.env = isolate.Environ(c.home, shortcommand.ActionVariable+"=1", shortcommand.CacheVariable+"="+cache)
+		c.start(code, testtools.Helper(t), shortcommand.Kept, "with_mirror", "--check-archives")
+	}
+	check(0, c.Cache)
+	check(codeResumed, c.home)
+	c.withhold(c.LockProvider(evaluationtest.Widget, "1.0.0"))
+	check(codeResumed, c.Cache)
+	c.expectBazel("")
+}
+
 func TestBazelDownloadsWhatTheCacheLacks(t *testing.T) {
 	for name, each := range map[string]struct {
 		isDamaged, hasCache bool

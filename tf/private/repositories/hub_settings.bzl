@@ -48,7 +48,9 @@ def served_settings(description, platform, version_flag, prefix):
     manifest = description["manifest"]
     if description["conflicts"] or platform not in description["platforms"]:
         fail("there is no mirror")
-    version = versions_by_flag(description["versions"])[version_flag]
+    version = versions_by_flag(description["versions"]).get(version_flag)
+    if version == None:
+        fail("//tf:version is {}, which is not locked".format(version_flag))
     tool = description["programs"][version][platform if version else ""]
     if tool["missing"]:
         fail(tool["missing"])

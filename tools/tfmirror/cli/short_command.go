@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -40,10 +41,16 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 	if c.Command[0] == shortcommand.Lock {
 		command, err := lockCommandOf(ctx, c)
 		if err != nil {
-			return env.resumeScript(request)
+			return env.resumeScript(request, err)
 		}
 		_, _ = warnings.WriteTo(env.stderr) // like every other message
 		return env.runLockCommand(ctx, c, command)
+	}
+	if c.ChecksCache() {
+		if err := c.CheckCache(); err != nil {
+			return env.resumeScript(request, err)
+		}
+		return nil
 	}
 
 	var settings wrapper.Settings
@@ -52,7 +59,7 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 			return fail(codeNotRun, err)
 		}
 	} else if settings, err = c.WithoutBazel(ctx); err != nil {
-		return env.resumeScript(request)
+		return env.resumeScript(request, err)
 	}
 	_, _ = warnings.WriteTo(env.stderr)
 	hub.SetAlias(settings.HubName)
@@ -64,8 +71,11 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 	return env.becomeLockedProgram(ctx, c, settings)
 }
 
-// resumeScript does not print the cause. The script asks Bazel, which words it.
-func (env *environment) resumeScript(request shortcommand.Request) error {
+// resumeScript has the script ask Bazel. It prints only the first line of the reason, because Bazel words any advice.
+func (env *environment) resumeScript(request shortcommand.Request, reason error) error {
+	if line, _, _ := strings.Cut(reason.Error(), "\n"); request.ShowsReason() {
+		env.say("Bazel is needed: %s", strings.ReplaceAll(line, request.Workspace+"/", ""))
+	}
 	script := request.Refusal()
 	return env.replace(script[0], script, os.Environ())
 }

@@ -66,8 +66,15 @@ runs:
       with:
         go-version: ${{ steps.helper.outputs.go-version }}
         cache: false
-    - name: Stop an earlier Bazel server
+    - name: Look for missing downloads
+      id: missing
       if: steps.cache.outputs.key != '' && steps.restore.outputs.cache-hit != 'true'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" find_missing
+      env:
+        INPUT_CACHE_TARGETS: ${{ inputs.cache-targets }}
+    - name: Stop an earlier Bazel server
+      if: steps.missing.outputs.any == 'true'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" stop_bazel
     - name: Check the locked versions
@@ -80,7 +87,7 @@ runs:
         INPUT_LOCK_TARGET: ${{ inputs.lock-target }}
     - name: Download everything, and prune the cache
       id: fill
-      if: steps.cache.outputs.key != '' && steps.restore.outputs.cache-hit != 'true'
+      if: steps.missing.outputs.any == 'true'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" fill_cache
       env:

@@ -37,8 +37,11 @@ func (l Line) Values(name string) (values []string) {
 type Options struct {
 	Lines []Line
 
-	// IsUnclear says that Bazel may read other lines. For example, it resolves a relative import from its working directory.
+	// IsUnclear says that Bazel may read other lines, as from a file whose path a script computes.
 	IsUnclear bool
+
+	// RelativeImports are paths that Bazel resolves from its working directory. Lines has those of the files in the workspace's top directory.
+	RelativeImports []string
 
 	workspace string
 }
@@ -79,16 +82,24 @@ func Read(workspace, scripts string, watch func(file string)) Options {
 func (o *Options) add(chain []string, isUncertain bool, watch func(file string)) {
 	watch(chain[len(chain)-1])
 	for text := range strings.Lines(read(chain[len(chain)-1])) {
-		if match := importLine.FindStringSubmatch(text); match != nil {
-			file := resolve(o.workspace, match[1])
-			if unclearImport.MatchString(text) || slices.Contains(chain, file) {
-				o.IsUnclear = true
-			} else {
-				o.add(append(slices.Clip(chain), file), isUncertain || strings.Contains(text, "-if-bazel-version"), watch)
-			}
-		} else if words := wordsOf(text); len(words) > 1 {
+		words := wordsOf(text)
+		if len(words) < 2 {
+			continue
+		}
+		if words[0] != "import" && !strings.HasPrefix(words[0], "try-import") {
 			command, config, _ := strings.Cut(words[0], ":")
 			o.Lines = append(o.Lines, Line{Command: command, Config: config, Words: words[1:], IsUncertain: isUncertain})
+			continue
+		}
+		name, isInWorkspace := strings.CutPrefix(words[len(words)-1], "%workspace%/")
+		isRelative := !isInWorkspace && !filepath.IsAbs(name)
+		if isRelative {
+			o.RelativeImports = append(o.RelativeImports, name)
+		}
+		if file := resolve(o.workspace, name); slices.Contains(chain, file) {
+			o.IsUnclear = true
+		} else {
+			o.add(append(slices.Clip(chain), file), isUncertain || isRelative || words[0] == "try-import-if-bazel-version", watch)
 		}
 	}
 }

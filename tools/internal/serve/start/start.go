@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/start/evaluation"
 	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
@@ -55,6 +56,20 @@ func (c Command) evaluate() (wrapper.Settings, error) {
 		return wrapper.Settings{}, errors.New("programs cannot run from the cache directory")
 	}
 	return evaluation.Settings(c.Checkout)
+}
+
+// CheckCache fails unless the cache of the GitHub actions has every archive, so that no later command needs Bazel.
+func (c Command) CheckCache() error {
+	s, err := c.evaluate()
+	if err != nil {
+		return err
+	}
+	cache := *s.Store
+	cache.Archives = store.Archives{c.Checkout.Cache}
+	if names := cache.MissingArchives(s.Mirror, s.Programs); len(names) > 0 {
+		return errors.New("the repository cache lacks " + printable.Few(names))
+	}
+	return nil
 }
 
 // outdoesLastResult is false while Bazel has yet to download a program that the last result offers.

@@ -3,6 +3,7 @@ package shortcommand
 import (
 	"fmt"
 	"os"
+	"slices"
 )
 
 // This file has what the helper shares with tools/installer/short_command.sh.
@@ -23,6 +24,9 @@ const (
 
 	// CacheVariable names the repository cache of the GitHub actions, which no rc file need name.
 	CacheVariable = "TFMIRROR_REPOSITORY_CACHE"
+
+	// ActionVariable is set by the GitHub actions. A script then exits with code 75 instead of starting Bazel.
+	ActionVariable = "TFMIRROR_WITHOUT_BAZEL"
 )
 
 // The short commands that start no locked program of their own name.
@@ -75,6 +79,16 @@ func ParseRequest(args []string) (Request, error) {
 // so that it need not be executable.
 func (r Request) Refusal() []string {
 	return append([]string{"/bin/bash", "-p", r.Script, refusedFlag}, r.Command[1:]...)
+}
+
+// ChecksCache reports whether an action only asks if its cache is complete. If not, the answer is a refusal.
+func (r Request) ChecksCache() bool {
+	return os.Getenv(ActionVariable) != "" && slices.Equal(r.Command, []string{WithMirror, "--check-archives"})
+}
+
+// ShowsReason reports whether a refusal is explained. At a terminal, that would add a line to each command of some setups.
+func (r Request) ShowsReason() bool {
+	return os.Getenv("CI") != "" || os.Getenv(ActionVariable) != "" || r.Bazel == ""
 }
 
 // SaveShellOptions is Bash that hands the caller's SHELLOPTS and BASHOPTS to RestoreShellOptions. If they are exported, Bash replaces

@@ -8,8 +8,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/shell"
@@ -24,8 +27,8 @@ var (
 	ErrMismatch = errors.New("checksum mismatch")
 )
 
-// Archives are directories with the layout of Bazel's repository cache. They are neither trusted nor written to. The first is the
-// bundle, and the second, if any, is the repository cache.
+// Archives are directories with the layout of Bazel's repository cache. They are not trusted, and only Touch changes them. The first
+// is the bundle, and the second, if any, is the repository cache.
 type Archives []string
 
 // ArchivePath returns the place of an archive in such a directory.
@@ -49,6 +52,14 @@ func (a Archives) find(checksums []string) (found []candidate) {
 		}
 	}
 	return found
+}
+
+// Touch sets the time of the files that claim some checksums, as Bazel does for each file that it takes from its cache.
+func (a Archives) Touch(checksums ...string) {
+	now := time.Now()
+	for _, archive := range a.find(slices.DeleteFunc(slices.Clone(checksums), func(sum string) bool { return !provider.IsSHA256(sum) })) {
+		_ = os.Chtimes(archive.path, now, now) // the cache may be read-only
+	}
 }
 
 // sizeOf returns 0 for a missing archive.

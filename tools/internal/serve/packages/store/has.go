@@ -29,6 +29,23 @@ func (s *Store) has(ctx context.Context, e entry) bool {
 // HasArchive reports whether some file claims a checksum. It reads none.
 func (s *Store) HasArchive(sha256 string) bool { return len(s.Archives.find([]string{sha256})) > 0 }
 
+// MissingArchives names the packages and programs whose checksums no file claims. It reads none.
+func (s *Store) MissingArchives(mirror stage.Mirror, further []stage.Program) (names []string) {
+	for _, e := range s.allEntries(mirror, further) {
+		if len(s.Archives.find(e.checksums)) == 0 {
+			names = append(names, e.name)
+		}
+	}
+	return names
+}
+
+// TouchArchives is Archives.Touch for all packages and programs.
+func (s *Store) TouchArchives(mirror stage.Mirror, further []stage.Program) {
+	for _, e := range s.allEntries(mirror, further) {
+		s.Archives.Touch(e.checksums...)
+	}
+}
+
 // WithArchives returns a store that first looks in another directory.
 func (s *Store) WithArchives(dir string) *Store {
 	other := *s

@@ -48,7 +48,10 @@ func ForLockTarget(ctx context.Context, r Request, run LockRun) (LockCommand, er
 	if err := e.checkLockTarget(buildFile, run.Target); err != nil {
 		return LockCommand{}, err
 	}
-	if e.module.hasLocalDeps && !run.IsView {
+	if err := checkWorkingDirectory(e.Workspace, e.options.relativeImports); err != nil {
+		return LockCommand{}, err
+	}
+	if (e.module.hasLocalDeps || e.options.hasLocalDeps) && !run.IsView {
 		return LockCommand{}, unsupported("a local Bazel module may have new requirements")
 	}
 	if run.IsCheck {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"go.starlark.net/starlark"
+	"go.starlark.net/starlarkstruct"
 )
 
 // The directories that Bazel would have. They exist only in memory.
@@ -25,7 +26,7 @@ type moduleContext struct {
 }
 
 func (c *moduleContext) value(modules ...starlark.Value) starlark.Value {
-	return newStruct(starlark.StringDict{
+	return contextValue{newStruct(starlark.StringDict{
 		"execute":            unary(c.execute),
 		"extension_metadata": function(func(_ starlark.Tuple, named starlark.StringDict) (starlark.Value, error) { return named["facts"], nil }),
 		"facts":              starlark.None, // the extension only asks whether Bazel has them
@@ -37,8 +38,21 @@ func (c *moduleContext) value(modules ...starlark.Value) starlark.Value {
 		"which":              unary(func(starlark.Value) (starlark.Value, error) { return starlark.None, nil }), // so a warning is printed
 
 		"root_module_has_non_dev_dependency": starlark.True, // it affects only what `bazel mod tidy` writes
-	})
+	})}
 }
+
+// contextValue words the usual reason why the extension uses a member that only Bazel has.
+type contextValue struct{ *starlarkstruct.Struct }
+
+func (v contextValue) Attr(name string) (starlark.Value, error) {
+	member, err := v.Struct.Attr(name)
+	if err != nil {
+		return nil, errUnlocked
+	}
+	return member, nil
+}
+
+var errUnlocked = unsupported("it has to resolve a requirement that %s lacks", lockfileName)
 
 func (c *moduleContext) path(arg starlark.Value) (filePath, error) {
 	switch arg := arg.(type) {
@@ -79,7 +93,7 @@ func (c *moduleContext) read(arg starlark.Value) (starlark.Value, error) {
 
 func (c *moduleContext) write(args starlark.Tuple, _ starlark.StringDict) error {
 	if len(args) != 2 {
-		return unsupported("this call of file")
+		return unsupported("the extension has to write a file")
 	}
 	c.written[path.Join(workDir, textOf(args[0]))] = textOf(args[1])
 	return nil
@@ -94,7 +108,7 @@ func (c *moduleContext) execute(arg starlark.Value) (starlark.Value, error) {
 		}
 	}
 	if len(line) == 0 || !slices.Equal(line[1:], []string{"parse", "--request", "request.json", "--response", "response.json"}) {
-		return nil, unsupported("the command %s", arg)
+		return nil, errUnlocked
 	}
 	response, err := c.parse([]byte(c.written[path.Join(workDir, "request.json")]))
 	c.written[path.Join(workDir, "response.json")] = string(response)
@@ -111,7 +125,7 @@ func (p filePath) String() string      { return p.name }
 func (filePath) Type() string          { return "path" }
 func (filePath) Freeze()               {}
 func (filePath) Truth() starlark.Bool  { return true }
-func (filePath) Hash() (uint32, error) { return 0, unsupported("a hash") }
+func (filePath) Hash() (uint32, error) { return 0, unsupported("a path is used as a key") }
 func (filePath) AttrNames() []string   { return []string{"dirname", "exists", "get_child", "is_dir"} }
 
 func (p filePath) Attr(name string) (starlark.Value, error) {

@@ -9,8 +9,8 @@
 //  4. extension.go calls the extension, in the interpreter of bzl.go, with the context of context.go, which can only read the checkout.
 //     tf/private/repositories/hub_settings.bzl turns the hub's description into settings.
 //
-// Every error means only that Bazel has to decide, and is not shown: Bazel words the message. So nothing here emulates what is rare. A name
-// that the interpreter lacks, a process and a download are errors. The lock file's moduleExtensions are never read.
+// Every error means only that Bazel has to decide. Its first line is the reason, and Bazel words any advice. So nothing here emulates what
+// is rare. A name that the interpreter lacks, a process and a download are errors. The lock file's moduleExtensions are never read.
 package evaluation
 
 import (
@@ -28,6 +28,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/store"
 	"rules_tf_mirror/tools/internal/serve/remember"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/bazel"
 )
 
 const (
@@ -54,6 +55,8 @@ type Request struct {
 type result struct {
 	Settings  wrapper.Settings
 	LocalTool string // of tf.local, as the manifest has it
+
+	RelativeImports []string // see bazelrc.Options
 }
 
 // Settings returns what `:with_mirror_on_demand` would give the wrapper, except that the packages come from the store.
@@ -62,7 +65,7 @@ func Settings(r Request) (wrapper.Settings, error) {
 		return wrapper.Settings{}, errDeleted
 	}
 	key := []any{r}
-	for _, name := range []string{"BAZELRC", "BAZEL_REAL", "HOME", "USER", "XDG_CACHE_HOME"} {
+	for _, name := range []string{"BAZELRC", "BAZEL_REAL", bazel.WrapperVariable, "HOME", "USER", "XDG_CACHE_HOME"} {
 		key = append(key, os.Getenv(name))
 	}
 	remembered, err := remember.Value(key, func(watch func(string)) (result, error) {
@@ -72,6 +75,9 @@ func Settings(r Request) (wrapper.Settings, error) {
 		}
 		return e.result()
 	})
+	if err == nil {
+		err = checkWorkingDirectory(r.Workspace, remembered.RelativeImports)
+	}
 	if err != nil {
 		return wrapper.Settings{}, err
 	}
@@ -101,14 +107,32 @@ func evaluate(r Request, watch func(file string)) (evaluated, error) {
 		return evaluated{}, err
 	}
 	s, err := c.runExtension(rules)
-	return evaluated{c, s, rules}, err
+	e := evaluated{c, s, rules}
+	if err == nil {
+		e.touchArchives()
+	}
+	return e, err
+}
+
+func (e evaluated) store() *store.Store {
+	return &store.Store{Archives: e.options.caches, Platform: e.options.platform, Tool: e.Settings.Tool, ToolSHA256: e.Tool.SHA256}
+}
+
+// touchArchives does what Bazel would for the files that it takes from a cache, because jobs prune their caches by age. It covers every
+// locked package, since the next job may plan another directory.
+func (e evaluated) touchArchives() {
+	s := e.store()
+	s.TouchArchives(e.Settings.Mirror, e.Settings.Programs)
+	for _, t := range e.module.tags["tfmirror"] {
+		s.Archives.Touch(textOf(entriesOf(t.attrs["sha256"])[hostPlatform]))
+	}
 }
 
 func (e evaluated) result() (result, error) {
 	s := e.Settings
 	s.Workspace, s.FastPlans = e.Workspace, e.options.fastPlans
 	s.OnDemand = &ondemand.Fetcher{Client: e.Bazel, Workspace: e.Workspace, Tool: e.Tool}
-	s.Store = &store.Store{Archives: e.options.caches, Platform: e.options.platform, Tool: s.Tool, ToolSHA256: e.Tool.SHA256}
+	s.Store = e.store()
 	mirrorJSON := slices.Clone(e.request.OtherMirrorJSON)
 	if s.Mirror.MirrorJSON != "" {
 		mirrorJSON = append(mirrorJSON, s.Mirror.MirrorJSON)
@@ -118,10 +142,11 @@ func (e evaluated) result() (result, error) {
 	if err == nil && !e.files.areUnchanged() { // the record must describe what the extension has read
 		err = errors.New("a file has changed meanwhile")
 	}
-	if e.Tool.SHA256 != "" { // //tf:version overrules tf.local
-		return result{Settings: s}, err
+	r := result{Settings: s, RelativeImports: e.options.relativeImports}
+	if e.Tool.SHA256 == "" { // //tf:version overrules tf.local
+		r.LocalTool = e.request.LocalTool
 	}
-	return result{s, e.request.LocalTool}, err
+	return r, err
 }
 
 // checkout is what precedes the extension.
@@ -137,7 +162,7 @@ func readCheckout(r Request, watch func(file string)) (c checkout, _ error) {
 	c = checkout{Request: r, files: newFiles(r.Workspace, watch)}
 	var moduleErr, optionsErr error
 	c.module, moduleErr = runModuleFile(c.files)
-	c.options, optionsErr = readOptions(r, c.module.rulesName, watch)
+	c.options, optionsErr = readOptions(r, c.module, watch)
 	return c, errors.Join(moduleErr, optionsErr)
 }
 
@@ -148,6 +173,10 @@ func Fingerprint(workspace string) string {
 	return digest.Of(digests)
 }
 
-func unsupported(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", errors.ErrUnsupported, fmt.Sprintf(format, args...))
-}
+// reason is an errors.ErrUnsupported that has only its own text.
+type reason string
+
+func (r reason) Error() string { return string(r) }
+func (reason) Unwrap() error   { return errors.ErrUnsupported }
+
+func unsupported(format string, args ...any) error { return reason(fmt.Sprintf(format, args...)) }

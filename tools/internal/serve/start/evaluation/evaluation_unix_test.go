@@ -184,7 +184,20 @@ use_repo_rule("//:a.bzl", "a")(name = "a")`), usual},
 			all(scripts(`--nosystem_rc --bazelrc="%s/a.rc"`), appends("a.rc", "build -k"), appends(".bazelrc", "build "+ourFlag+"version=1.5.7")),
 			forced,
 		},
-		"a wrapper": {appends("tools/bazel", `exec "$BAZEL_REAL" "$@"`), usual},
+		"a wrapper":       {appends("tools/bazel", `exec "$BAZEL_REAL" "$@"`), usual},
+		"other platforms": {all(scripts("--platforms=//:a"), appends(".bazelrc", "build --host_platform=//:a --platforms //:b")), usual},
+		"other overrides": {appends(".bazelrc", "common --override_module=a=/a --override_repository b=/b --inject_repository=c=/c"), usual},
+		"a config that is only a word of a script": {
+			all(scripts("--config=a # specific --config=ci"), appends("a.sh", "\necho ci"), appends(".bazelrc", "build:ci --nofetch")), usual,
+		},
+		"a missing relative import":  {appends(".bazelrc", "try-import user.bazelrc"), usual},
+		"a harmless relative import": {all(appends("a.rc", "build -k"), appends(".bazelrc", "import a.rc")), usual},
+		"a quoted import": {
+			all(appends("a b", "build "+ourFlag+"version=1.5.7"), appends(".bazelrc", `import "%workspace%/a b"`)), forced,
+		},
+		"parameters of a later Bazel": {appends("MODULE.bazel", `bazel_dep(name = "a", later = 1)
+use_extension("@a//:a.bzl", "a", later = 1)
+register_toolchains("@a//:all", later = 1)`), usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
@@ -204,12 +217,7 @@ func TestBazelDecides(t *testing.T) {
 	for name, edit := range map[string]func(*bed){
 		"invalid syntax":        module("("),
 		"an unknown function":   module("later()"),
-		"a wrong argument":      module("bazel_dep(name = 3)"),
-		"a misspelled argument": module(`bazel_dep(name = "a", verison = "1")`),
-		"a positional argument": module("register_toolchains(3)"),
-		"a late module":         module(`module(name = "a")`),
-		"an unknown repository": tags(`use_repo(tf, "a")`),
-		"a repeated repository": tags(`use_repo(tf, "tf_toolchains", rules_tf_mirror = "tf_toolchains")`),
+		"a later parameter":     replaces("MODULE.bazel", `dep(name = "rules_tf_mirror"`, `dep(name = "rules_tf_mirror", later = 1`),
 		"a function":            module("f = lambda: 1"),
 		"an endless loop":       module("[0 for a in range(9999) for b in range(9999) for c in range(9999) if False]"),
 		"an endless built-in":   module("max(range(1 << 60))"),
@@ -251,14 +259,22 @@ func TestBazelDecides(t *testing.T) {
 			lockfile.NoteIfMissing(b.Context(), b.Path("MODULE.bazel.lock"), id, b.TempDir()+"/modextwd/extension")
 			b.SaveFacts() // as Bazel does
 		},
-		"an undeclared version":        rc("build " + ourFlag + "version=1.6.6"),
-		"a config in use":              rc("common --config a\nbuild:a --config=b\nbuild:b " + ourFlag + "version=1.5.7"),
-		"a config and a wrapper":       all(rc("build:b --platforms=//:a"), appends("tools/bazel", `exec "$BAZEL_REAL" --config=$A "$@"`)),
+		"an undeclared version": rc("build " + ourFlag + "version=1.6.6"),
+		"a config in use":       rc("common --config a\nbuild:a --config=b\nbuild:b " + ourFlag + "version=1.5.7"),
+		"a config and a wrapper": all(rc("build:b "+ourFlag+"fast_plans=false"),
+			appends("tools/bazel", `exec "$BAZEL_REAL" --config=$A "$@"`)),
 		"a wrapper's vendor directory": all(rc("common:b --vendor_dir=a"), appends("tools/bazel", `exec "$REAL" $OPTIONS`)),
 		"a conditional import": all(appends("a.rc", "build "+ourFlag+"version=1.5.7"),
 			rc("try-import-if-bazel-version >=9 %workspace%/a.rc")),
-		"a relative import":            rc("import a.rc"),
-		"another host platform":        rc("build --host_platform=//:a"),
+		"a flag in a relative import":  all(appends("a.rc", "build "+ourFlag+"version=1.5.7"), rc("import a.rc")),
+		"an import from here":          rc("try-import options.go"),
+		"a script's config":            all(scripts(`--config "ci"`), rc("build:ci --nofetch")),
+		"an injected module":           rc("common --inject_module rules_tf_mirror=/a"),
+		"an injected module's package": all(locksGadget, rc("common --inject_module=a=/a")),
+		"an overridden hub":            all(tags(`use_repo(tf, a = "tf_toolchains")`), rc("common --override_repository=a=/a")),
+		"an overridden package":        rc("common --override_repository=@@rules_tf_mirror++tf_repositories+a=/a"),
+		"a computed override":          scripts("--override_module=$A=/a"),
+		"a wrapper elsewhere":          all(appends(".bazeliskrc", "BAZELISK_WRAPPER_DIRECTORY=a"), appends("a/bazel", "exec bazel --nofetch")),
 		"a vendor directory":           rc("common --vendor_dir=vendor"),
 		"an overridden module":         rc("common --override_module=rules_tf_mirror=/a"),
 		"a script's computed rc file":  scripts(`--bazelrc="%s/$SITE.rc"`),
@@ -270,8 +286,34 @@ func TestBazelDecides(t *testing.T) {
 			edit(b)
 			if s, err := Settings(b.request()); err == nil {
 				t.Errorf("got %q and %v, want to give up", summary(s), err)
+			} else {
+				t.Log(err)
 			}
 		})
+	}
+}
+
+// Jobs prune their caches by age, as Bazel touches what it uses.
+func TestLockedArchivesAreTouched(t *testing.T) {
+	b := newBed(t)
+	const helper = otherSigner + "000000000000000000000000"
+	cached := store.ArchivePath(b.Cache, strings.ToLower(helper))
+	b.Write(cached, "")
+	b.Append("MODULE.bazel", fmt.Sprintf(`use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror").cached(sha256 = {%q: %q})`,
+		evaluationtest.Platform, strings.ToLower(helper)))
+	isUsed := map[string]bool{
+		cached: true, b.LockTool("terraform", "1.5.7"): true, b.LockProvider(evaluationtest.Widget, "1.0.0"): true,
+		b.LockProvider(gadget, "2.0.0"): false,
+	}
+	old := time.Unix(1, 0)
+	for file := range isUsed {
+		b.Must(os.Chtimes(file, old, old))
+	}
+	b.settings()
+	for file, want := range isUsed {
+		if info, err := os.Stat(file); err != nil || info.ModTime().After(old) != want {
+			t.Errorf("%s: want touched: %t (%v)", file, want, err)
+		}
 	}
 }
 
@@ -370,6 +412,7 @@ func TestWhichRunsOfTheLockTargetNeedNoBazel(t *testing.T) {
 		"the choice of Bazel":      {all(), appends(".bazelversion", "7.0.0"), noBase},
 		"an rc file":               {all(), appends(".bazelrc", "common --later"), noBase},
 		"a local module":           {appends("MODULE.bazel", `local_path_override(module_name = "a", path = "a")`), all(), "view"},
+		"an overridden module":     {appends(".bazelrc", "common --override_module=a=/a"), all(), "view"},
 		"an attribute":             {replaces("BUILD.bazel", "(name", "(lock_files = True, name"), all(), ""},
 		"a macro of the team":      {replaces("BUILD.bazel", "@rules_tf_mirror//tf:", "//:"), all(), ""},
 		"another name":             {replaces("BUILD.bazel", `"providers_lock"`, `"other"`), all(), ""},

@@ -3,6 +3,7 @@ package evaluation
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"strings"
@@ -18,8 +19,9 @@ import (
 )
 
 const (
-	extensionName = "tf_repositories"
-	hubName       = "tf_toolchains"
+	extensionsFile = "//tf:extensions.bzl"
+	extensionName  = "tf_repositories"
+	hubName        = "tf_toolchains"
 )
 
 // served is the result of served_settings in tf/private/repositories/hub_settings.bzl.
@@ -44,7 +46,7 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 	i := newInterpreter(rules)
 	returned, err := c.callExtension(i)
 	if err != nil {
-		return s, err
+		return s, fmt.Errorf("cannot evaluate the extension: %w", err)
 	}
 	isSame := func(a, b json.RawMessage) bool { return bytes.Equal(a, b) || fact.Same(a, b) }
 	if !maps.EqualFunc(stored, returned.Unescaped(), isSame) {
@@ -54,7 +56,7 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 		return s, err
 	}
 	s.facts = stored
-	if c.module.hasOtherDeps && hasOtherPackages(stored, s.Settings.Mirror) {
+	if (c.module.hasOtherDeps || c.options.hasLocalDeps) && hasOtherPackages(stored, s.Settings.Mirror) {
 		return s, unsupported("another Bazel module may require a locked package")
 	}
 	for _, text := range i.printed {
@@ -79,7 +81,7 @@ func (c checkout) readFacts() (fact.Facts, error) {
 
 // callExtension returns the facts that Bazel would write.
 func (c checkout) callExtension(i *interpreter) (facts fact.Facts, _ error) {
-	extension, err := i.global("//tf:extensions.bzl", extensionName)
+	extension, err := i.global(extensionsFile, extensionName)
 	if err != nil {
 		return nil, err
 	}

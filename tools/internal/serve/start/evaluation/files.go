@@ -93,11 +93,11 @@ func parseLabel(text string) (label, error) {
 	}
 	match := plainLabel.FindStringSubmatch(text)
 	if match == nil {
-		return "", unsupported("the label %s", text)
+		return "", unsupported("the label %s is unusual", text)
 	}
 	pkg, target := match[1], cmp.Or(match[2], path.Base(match[1]))
 	if name := strings.TrimPrefix(pkg+"/"+target, "/"); name != path.Clean(name) || !filepath.IsLocal(name) {
-		return "", unsupported("the label %s", text)
+		return "", unsupported("the label %s is unusual", text)
 	}
 	return label("@@//" + pkg + ":" + target), nil
 }

@@ -1,7 +1,7 @@
 package evaluation
 
 import (
-	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -9,6 +9,8 @@ import (
 
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // The limits for MODULE.bazel. A built-in function takes one step, however long the range that it iterates over.
@@ -21,7 +23,8 @@ const (
 type moduleFile struct {
 	paths        []string // of MODULE.bazel and its includes
 	name         string
-	rulesName    string // the repo_name of its bazel_dep
+	rulesName    string   // the repo_name of its bazel_dep
+	ownImports   []string // the names that use_repo gives to the repositories of our extensions
 	hasOtherDeps bool
 	hasLocalDeps bool   // their files may change without a trace in the lock file
 	integrity    string // of its archive_override
@@ -49,13 +52,13 @@ func (usage) String() string        { return "<extension>" }
 func (usage) Type() string          { return "module_extension_proxy" }
 func (usage) Freeze()               {}
 func (usage) Truth() starlark.Bool  { return true }
-func (usage) Hash() (uint32, error) { return 0, unsupported("a hash") }
+func (usage) Hash() (uint32, error) { return 0, unsupported("an extension is used as a key") }
 func (usage) AttrNames() []string   { return nil }
 
 func (u usage) Attr(class string) (starlark.Value, error) {
 	return function(func(args starlark.Tuple, attrs starlark.StringDict) (starlark.Value, error) {
 		if len(args) > 0 {
-			return nil, unsupported("a positional argument")
+			return nil, unsupported("a tag has a positional argument")
 		}
 		attrs.Freeze() // Bazel's releases may differ about a list that changes later
 		*u.tags = append(*u.tags, usedTag{u, tag{class, attrs}})
@@ -69,16 +72,15 @@ type moduleRun struct {
 	files    *files
 	thread   *starlark.Thread
 	usages   []usage
-	altered  []usage // by inject_repo, override_repo or isolate
+	altered  []usage // by inject_repo, override_repo, or a parameter such as isolate
 	usedTags []usedTag
-	imported []string // the names of repositories
 }
 
 func runModuleFile(f *files) (moduleFile, error) {
 	r := &moduleRun{files: f, thread: &starlark.Thread{Print: func(*starlark.Thread, string) {}}}
 	r.thread.SetMaxExecutionSteps(maxModuleSteps)
 	if err := r.run(filepath.Join(f.workspace, "MODULE.bazel")); err != nil {
-		return r.moduleFile, err
+		return r.moduleFile, fmt.Errorf("cannot evaluate MODULE.bazel: %w", err)
 	}
 	if r.rulesName == "" || r.integrity == "" {
 		return r.moduleFile, unsupported("%s does not come from an archive_override", moduleName)
@@ -135,13 +137,10 @@ func (r *moduleRun) globals() starlark.StringDict {
 		globals[name] = procedure(func(_ starlark.Tuple, attrs starlark.StringDict) error {
 			r.hasLocalDeps = r.hasLocalDeps || name == "local_path_override"
 			if overridden := textOf(attrs["module_name"]); overridden == "" || overridden == moduleName {
-				return unsupported("this override of %s", moduleName)
+				return unsupported("it has a %s that may concern %s", name, moduleName)
 			}
 			return nil
 		})
-	}
-	for name, s := range signatures {
-		globals[name] = s.guard(globals[name])
 	}
 	return globals
 }
@@ -149,59 +148,41 @@ func (r *moduleRun) globals() starlark.StringDict {
 func limitedRange(thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	numbers, err := starlark.Call(thread, starlark.Universe["range"], args, kwargs)
 	if err == nil && starlark.Len(numbers) > maxRange {
-		return nil, unsupported("so long a range")
+		return nil, unsupported("a range is too long")
 	}
 	return numbers, err
 }
 
 func refuseOurFlags(args starlark.Tuple, attrs starlark.StringDict) error {
 	if strings.Contains(args.String()+attrs.String(), "//tf:") {
-		return unsupported("an alias of our flag")
+		return unsupported("it has a flag_alias for a flag of %s", moduleName)
 	}
 	return nil
 }
 
 func (r *moduleRun) module(_ starlark.Tuple, attrs starlark.StringDict) error {
-	if len(r.usages)+len(r.imported) > 0 {
-		return unsupported("module is not the first call")
-	}
 	r.name = textOf(attrs["name"])
-	return r.addImport(cmp.Or(textOf(attrs["repo_name"]), r.name))
-}
-
-// addImport fails if a repository's name is taken.
-func (r *moduleRun) addImport(name string) error {
-	if slices.Contains(r.imported, name) {
-		return unsupported("the name %s is used twice", name)
-	}
-	r.imported = append(r.imported, name)
 	return nil
 }
 
 func (r *moduleRun) useRepo(args starlark.Tuple, renamed starlark.StringDict) error {
-	if len(args) == 0 || args[0].Type() != (usage{}).Type() {
-		return unsupported("this use_repo")
-	}
-	for _, name := range args[1:] {
-		if renamed.Has(textOf(name)) {
-			return unsupported("the name %s is used twice", name)
-		}
-		renamed[textOf(name)] = name
-	}
-	for name, exported := range renamed {
-		if textOf(exported) == "" || args[0].(usage).extension == extensionName && textOf(exported) != hubName {
-			return unsupported("the repository %s", exported)
-		}
-		if err := r.addImport(name); err != nil {
-			return err
+	for _, arg := range args {
+		if u, ok := arg.(usage); ok && strings.HasSuffix(u.file, extensionsFile) {
+			r.ownImports = slices.Concat(r.ownImports, xslices.Map(args[1:], textOf), renamed.Keys())
 		}
 	}
 	return nil
 }
 
+// hasOnly reports whether a call about our module has no parameter but some. That of a later Bazel might change what we run. The calls
+// about other modules cannot, so their mistakes are left to Bazel.
+func hasOnly(attrs starlark.StringDict, known ...string) bool {
+	return !slices.ContainsFunc(attrs.Keys(), func(name string) bool { return !slices.Contains(known, name) })
+}
+
 func (r *moduleRun) include(args starlark.Tuple, _ starlark.StringDict) error {
 	if len(args) != 1 || !strings.HasPrefix(textOf(args[0]), "//") || !strings.HasSuffix(textOf(args[0]), ".MODULE.bazel") {
-		return unsupported("this include")
+		return unsupported("an include has an unusual label")
 	}
 	l, err := parseLabel(textOf(args[0]))
 	if err != nil {
@@ -218,17 +199,15 @@ func (r *moduleRun) bazelDep(_ starlark.Tuple, attrs starlark.StringDict) error 
 	switch name := textOf(attrs["name"]); {
 	case name != moduleName:
 		r.hasOtherDeps = true
-	case r.rulesName != "" || attrs["repo_name"] == starlark.None:
-		return unsupported("this bazel_dep")
+	case r.rulesName != "" || attrs["repo_name"] == starlark.None,
+		!hasOnly(attrs, "dev_dependency", "max_compatibility_level", "name", "repo_name", "version"):
+		return unsupported("the bazel_dep of %s is unusual", moduleName)
 	case textOf(attrs["repo_name"]) != "":
 		r.rulesName = textOf(attrs["repo_name"])
 	default:
 		r.rulesName = name
 	}
-	if attrs["repo_name"] == starlark.None {
-		return nil
-	}
-	return r.addImport(cmp.Or(textOf(attrs["repo_name"]), textOf(attrs["name"])))
+	return nil
 }
 
 // archiveOverride accepts for our module only what the installer writes. Patches or a prefix would give Bazel other files.
@@ -237,7 +216,7 @@ func (r *moduleRun) archiveOverride(_ starlark.Tuple, attrs starlark.StringDict)
 		return nil
 	}
 	if r.integrity != "" || !slices.Equal(slices.Sorted(maps.Keys(attrs)), []string{"integrity", "module_name", "urls"}) {
-		return unsupported("this archive_override")
+		return unsupported("the archive_override of %s differs from the installer's", moduleName)
 	}
 	r.integrity = textOf(attrs["integrity"])
 	r.urls, err = textsOf(attrs["urls"])
@@ -252,7 +231,7 @@ func (r *moduleRun) useExtension(args starlark.Tuple, attrs starlark.StringDict)
 	}
 	u := usage{textOf(attrs["extension_bzl_file"]), textOf(attrs["extension_name"]), &r.usedTags}
 	r.usages = append(r.usages, u)
-	if attrs.Has("isolate") {
+	if !hasOnly(attrs, "dev_dependency", "extension_bzl_file", "extension_name") {
 		r.altered = append(r.altered, u)
 	}
 	return u, nil
@@ -269,7 +248,7 @@ func (r *moduleRun) alter(args starlark.Tuple, _ starlark.StringDict) error {
 
 // collectTags runs last, because a use_extension may precede the bazel_dep that names its repository.
 func (r *moduleRun) collectTags() error {
-	ownFile := "@" + r.rulesName + "//tf:extensions.bzl"
+	ownFile := "@" + r.rulesName + extensionsFile
 	r.tags = map[string][]tag{}
 	for _, u := range r.usages {
 		repository, _, _ := strings.Cut(strings.TrimLeft(u.file, "@"), "//")
@@ -277,7 +256,7 @@ func (r *moduleRun) collectTags() error {
 		case u.file == ownFile && !slices.Contains(r.altered, u):
 			r.tags[u.extension] = nil
 		case repository == r.rulesName, strings.HasPrefix(repository, moduleName): // another spelling may mean the same extension
-			return unsupported("this use of %s", u.file)
+			return unsupported("MODULE.bazel alters an extension of %s, or spells its label unusually", u.file)
 		}
 	}
 	for _, each := range r.usedTags {

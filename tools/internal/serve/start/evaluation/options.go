@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazelrc"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
@@ -22,28 +23,32 @@ type options struct {
 	caches    []string
 	distdirs  []string
 	paths     []string // of the files that were read, or would be if they existed
+
+	relativeImports []string // see bazelrc.Options
+	hasLocalDeps    bool     // an option takes another module from a directory
 }
 
-// ownRepositories matches the options with which Bazel has repositories that it could not download again.
-const ownRepositories = `--(?:vendor_dir|nofetch|fetch=)`
-
 var (
-	needsOwnRepositories = lazyregexp.New(`(?m)^[^#\n]*` + ownRepositories)
+	// needsOwnRepositories matches the options with which Bazel has repositories that it could not download again.
+	needsOwnRepositories = lazyregexp.New(`--(?:vendor_dir|nofetch|fetch=)`)
 
-	// changesModules matches the options that make Bazel read other modules or tags.
-	changesModules = lazyregexp.New(
-		`(?m)^[^#\n]*(?:--(?:override_module|override_repository|inject_repository|ignore_dev_dependency)|` + ownRepositories + `)`)
+	// replacement matches the options that replace or add a module or a repository. The name is empty unless it is written out.
+	replacement = lazyregexp.New(`(--(?:override|inject)_(?:module|repository))\b(?:[= ]+["']?@*([\w.+~-]+)=)?`)
 
-	// changesSettings matches the options that apply reads. Our other flags do not affect a short command.
-	changesSettings = lazyregexp.New(`(?m)^[^#\n]*(?://tf:(?:version|fast_plans)|--(?:host_platform|platforms)\b)`)
+	// changesSettings matches the options that apply reads. Our other flags do not affect a short command. Nor do other platforms, because
+	// it runs on this machine.
+	changesSettings = lazyregexp.New(`//tf:(?:version|fast_plans|rosetta)`)
 
-	computesConfig = lazyregexp.New(`--config[= ]\S*\$`)
+	// configOption matches each --config of a script. The name is empty unless it is written out.
+	configOption = lazyregexp.New(`--config\b(?:[= ]+["']?(\w[\w.-]*)["']?(?:[\s;),\]]|$))?`)
+
+	comment = lazyregexp.New(`(?m)(?:^|[ \t])#.*`)
 )
 
 // commands are those whose lines reach `bazel run`. A later one wins.
 var commands = []string{"always", "common", "build", "run"}
 
-func readOptions(r Request, rulesName string, watch func(file string)) (options, error) {
+func readOptions(r Request, module moduleFile, watch func(file string)) (options, error) {
 	o := options{platform: hostPlatform, fastPlans: true}
 	note := func(file string) {
 		watch(file)
@@ -51,29 +56,65 @@ func readOptions(r Request, rulesName string, watch func(file string)) (options,
 	}
 	scripts, hasWrapper := scriptsAroundBazel(r, note)
 	rc := bazelrc.Read(r.Workspace, scripts, note)
-	o.caches = cachesOf(r, rc)
-	switch {
+	o.caches, o.relativeImports = cachesOf(r, rc), rc.RelativeImports
+	switch option := cmp.Or(module.optionThatChanges(scripts), changesSettings.FindString(scripts)); {
 	case rc.IsUnclear:
-		return o, unsupported("the path of an rc file is relative, computed or escaped")
+		return o, unsupported("the path of an rc file is relative or computed, or rc files import each other")
 	case !hasWrapper && os.Getenv("BAZEL_REAL") != "":
-		return o, unsupported("a script other than tools/bazel starts Bazel")
-	case changesModules.MatchString(scripts), changesSettings.MatchString(scripts):
-		return o, unsupported("a script passes Bazel such an option")
+		return o, unsupported("BAZEL_REAL is set, but the workspace has no tools/bazel")
+	case option != "":
+		return o, unsupported("a script that starts Bazel has %s", option)
 	}
-	for _, line := range linesThatMayApply(rc, scripts, hasWrapper) {
+	o.hasLocalDeps = replacesModule(scripts)
+	isGrave := func(text string) bool {
+		return strings.Contains(text, "//tf:version") || module.optionThatChanges(text) != ""
+	}
+	for _, line := range linesThatMayApply(rc, scripts, hasWrapper, isGrave) {
+		text := strings.Join(line.Words, " ")
+		if option := module.optionThatChanges(text); option != "" {
+			return o, unsupported("an rc file has %s", option)
+		}
 		o.distdirs = append(o.distdirs, rc.Paths(line, "--distdir")...)
-		isPlain := line.Config == "" && !line.IsUncertain
+		o.hasLocalDeps = o.hasLocalDeps || replacesModule(text)
 		for _, word := range line.Words {
 			switch {
-			case changesModules.MatchString(word):
-				return o, unsupported("the option %s", word)
 			case !changesSettings.MatchString(word):
-			case !isPlain || !o.apply(strings.Replace(word, "@@"+canonicalName, "@"+rulesName, 1), "@"+rulesName+"//tf:"):
-				return o, unsupported("the option %s", word)
+			case line.Config != "" || line.IsUncertain:
+				return o, unsupported("an rc file has %s on a line that Bazel may or may not use", word)
+			case !o.apply(strings.Replace(word, "@@"+canonicalName, "@"+module.rulesName, 1), "@"+module.rulesName+"//tf:"):
+				return o, unsupported("an rc file has %s", word)
 			}
 		}
 	}
 	return o, nil
+}
+
+// optionThatChanges returns the first option in a text that gives Bazel other rules, tags or repositories of ours, or "".
+func (m moduleFile) optionThatChanges(text string) string {
+	for _, match := range replacement.FindAllStringSubmatch(text, -1) {
+		if name := match[2]; name == "" || strings.HasPrefix(name, moduleName) || name == m.rulesName || slices.Contains(m.ownImports, name) {
+			return strings.TrimSuffix(match[0], "=") // without the path
+		}
+	}
+	if option := "--ignore_dev_dependency"; strings.Contains(text, option) { // Bazel then ignores our archive_override too
+		return option
+	}
+	return needsOwnRepositories.FindString(text)
+}
+
+func replacesModule(text string) bool {
+	mayHaveTags := func(match []string) bool { return match[1] != "--inject_repository" }
+	return slices.ContainsFunc(replacement.FindAllStringSubmatch(text, -1), mayHaveTags)
+}
+
+// checkWorkingDirectory fails if a Bazel that starts there would import an rc file that was not read.
+func checkWorkingDirectory(workspace string, relativeImports []string) error {
+	for _, name := range relativeImports {
+		if fsutil.Exists(name) && fsutil.Canonical(name) != fsutil.Canonical(filepath.Join(workspace, name)) {
+			return unsupported("an rc file imports %s from the working directory", name)
+		}
+	}
+	return nil
 }
 
 // apply reports whether it knows an option. pkg begins the labels of our flags.
@@ -97,14 +138,16 @@ func (o *options) apply(option, pkg string) (isKnown bool) {
 }
 
 // linesThatMayApply leaves out only a --config that nothing names. A wrapper often chooses one by a variable such as CI, so with a wrapper,
-// any line may select the tool's version or change the modules.
-func linesThatMayApply(rc bazelrc.Options, scripts string, hasWrapper bool) (lines []bazelrc.Line) {
+// any line may apply whose text is grave.
+func linesThatMayApply(rc bazelrc.Options, scripts string, hasWrapper bool, isGrave func(text string) bool) (lines []bazelrc.Line) {
 	named := []string{"", strings.Replace(runtime.GOOS, "darwin", "macos", 1)} // see --enable_platform_specific_config
+	isComputed := false
+	for _, match := range configOption.FindAllStringSubmatch(scripts, -1) {
+		named, isComputed = append(named, match[1]), isComputed || match[1] == ""
+	}
 	mayApply := func(line bazelrc.Line) bool {
-		text := strings.Join(line.Words, " ")
-		isGrave := hasWrapper && (strings.Contains(text, "//tf:version") || changesModules.MatchString(text))
-		isNamed := slices.Contains(named, line.Config) || strings.Contains(scripts, line.Config) || computesConfig.MatchString(scripts)
-		return slices.Contains(commands, line.Command) && (isNamed || isGrave)
+		isNamed := isComputed || slices.Contains(named, line.Config)
+		return slices.Contains(commands, line.Command) && (isNamed || hasWrapper && isGrave(strings.Join(line.Words, " ")))
 	}
 	for count := -1; count != len(lines); {
 		count, lines = len(lines), slices.DeleteFunc(slices.Clone(rc.Lines), func(line bazelrc.Line) bool { return !mayApply(line) })
@@ -117,20 +160,21 @@ func linesThatMayApply(rc bazelrc.Options, scripts string, hasWrapper bool) (lin
 	return lines
 }
 
-// scriptsAroundBazel returns the text of the Bazel on PATH, if that is a script, and of the wrappers that Bazelisk would start instead.
-// A missing wrapper is watched too, because a pull may add it.
+// scriptsAroundBazel returns the text of the Bazel on PATH, if that is a script, and of the wrappers that Bazelisk would start instead,
+// without comments. A missing wrapper is watched too, because a pull may add it.
 func scriptsAroundBazel(r Request, watch func(file string)) (text string, hasWrapper bool) {
 	const largeFile = 1 << 20
 	read := func(file string) (exists bool) {
 		watch(file)
 		info, err := os.Stat(file)
 		if err == nil && info.Size() < largeFile {
-			text += fsutil.Load(file) + "\n"
+			text += comment.ReplaceAllString(fsutil.Load(file), "") + "\n"
 		}
 		return err == nil && !info.IsDir()
 	}
+	wrapper := bazel.Wrapper(r.Workspace, watch)
 	for _, platform := range []string{"", ".x86_64", ".arm64", ".linux-x86_64", ".linux-arm64", ".darwin-x86_64", ".darwin-arm64"} {
-		hasWrapper = read(filepath.Join(r.Workspace, "tools", "bazel"+platform)) || hasWrapper
+		hasWrapper = read(wrapper+platform) || hasWrapper
 	}
 	if r.Bazel != "" {
 		read(r.Bazel)
@@ -152,7 +196,7 @@ func Caches(r Request) []string {
 	scripts, hasWrapper := scriptsAroundBazel(r, unwatched)
 	rc := bazelrc.Read(r.Workspace, scripts, unwatched)
 	hasOption := func(line bazelrc.Line) bool { return slices.ContainsFunc(line.Words, needsOwnRepositories.MatchString) }
-	lines := linesThatMayApply(rc, scripts, hasWrapper)
+	lines := linesThatMayApply(rc, scripts, hasWrapper, needsOwnRepositories.MatchString)
 	if rc.IsUnclear || needsOwnRepositories.MatchString(scripts) || slices.ContainsFunc(lines, hasOption) {
 		return nil
 	}

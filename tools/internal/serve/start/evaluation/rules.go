@@ -36,7 +36,7 @@ func (c checkout) readRules() (rulesarchive.Files, error) {
 		}
 	}
 	if rules.Digest() != c.Sources {
-		return nil, unsupported("the helper was not built from these sources")
+		return nil, unsupported("tfmirror was built from other sources")
 	}
 	return rules, nil
 }
@@ -46,7 +46,7 @@ func (c checkout) findArchive() ([]byte, error) {
 	encoded, isSHA256 := strings.CutPrefix(c.module.integrity, "sha256-")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
 	if !isSHA256 || err != nil || len(sum) != sha256.Size {
-		return nil, unsupported("the integrity %s", c.module.integrity)
+		return nil, unsupported("the integrity of %s is no SHA-256", moduleName)
 	}
 	var candidates []string
 	for _, url := range c.module.urls {
@@ -59,10 +59,11 @@ func (c checkout) findArchive() ([]byte, error) {
 	}
 	for _, file := range candidates {
 		if archive, _ := os.ReadFile(file); sha256.Sum256(archive) == [sha256.Size]byte(sum) {
+			store.Archives(c.options.caches).Touch(hex.EncodeToString(sum))
 			return archive, nil
 		}
 	}
-	return nil, unsupported("Bazel has to download %s", moduleName)
+	return nil, unsupported("no repository cache has the archive of %s", moduleName)
 }
 
 // checkLocalHelper fails unless this helper is a copy of the one that tfmirror.local names.
@@ -88,9 +89,9 @@ func localProgram(name string) (string, error) {
 	case name == "", name == "PATH":
 		return "", nil
 	case !filepath.IsAbs(name):
-		return "", unsupported("a label in tf.local")
+		return "", unsupported("tf.local has a label")
 	case !fsutil.Exists(name), shortcommand.Is(name), onpath.IsOurs(filepath.Dir(name)):
-		return "", unsupported("Bazel refuses %s", name)
+		return "", unsupported("tf.local names %s, which is missing or a wrapper", name)
 	}
 	return name, nil
 }

@@ -11,7 +11,7 @@ func tagsByClass(classes starlark.Value, tags []tag) (starlark.Value, error) {
 	definitions, lists := entriesOf(classes), map[string][]starlark.Value{}
 	for _, t := range tags {
 		if !definitions.Has(t.class) {
-			return nil, unsupported("the tag %s", t.class)
+			return nil, unsupported("the tag %s is unknown", t.class)
 		}
 		typed, err := t.withTypes(entriesOf(membersOf(definitions[t.class])["attrs"]))
 		if err != nil {
@@ -30,7 +30,7 @@ func tagsByClass(classes starlark.Value, tags []tag) (starlark.Value, error) {
 func (t tag) withTypes(attrs starlark.StringDict) (_ starlark.Value, err error) {
 	for name := range t.attrs {
 		if !attrs.Has(name) {
-			return nil, unsupported("the attribute %s", name)
+			return nil, unsupported("the attribute %s is unknown", name)
 		}
 	}
 	members := starlark.StringDict{}
@@ -47,7 +47,7 @@ func (t tag) withTypes(attrs starlark.StringDict) (_ starlark.Value, err error) 
 		case given == nil && (definition["mandatory"] == starlark.True || definition.Has("default")):
 			return nil, unsupported("%s has no value", name)
 		case len(allowed) > 0 && !slices.Contains(allowed, textOf(members[name])):
-			return nil, unsupported("this value of %s", name)
+			return nil, unsupported("%s has an invalid value", name)
 		}
 	}
 	return newStruct(members), nil
@@ -84,7 +84,7 @@ func convert(kind string, given starlark.Value) (starlark.Value, error) {
 	case kind == "string_list_dict" && isDict:
 		return convertDict("string_list", dict)
 	}
-	return nil, unsupported("expected a %s, got a %s", kind, given.Type())
+	return nil, unsupported("an attribute of the type %s has a %s", kind, given.Type())
 }
 
 func convertList(kind string, given starlark.Value) (starlark.Value, error) {

@@ -14,7 +14,7 @@ func function(f func(args starlark.Tuple, named starlark.StringDict) (starlark.V
 		named := starlark.StringDict{}
 		for _, pair := range kwargs {
 			if named.Has(textOf(pair[0])) {
-				return nil, unsupported("a repeated argument")
+				return nil, unsupported("an argument is repeated")
 			}
 			named[textOf(pair[0])] = pair[1]
 		}
@@ -34,7 +34,7 @@ func procedure(f func(args starlark.Tuple, named starlark.StringDict) error) *st
 func unary(f func(arg starlark.Value) (starlark.Value, error)) *starlark.Builtin {
 	return function(func(args starlark.Tuple, _ starlark.StringDict) (starlark.Value, error) {
 		if len(args) == 0 {
-			return nil, unsupported("a call without a positional argument")
+			return nil, unsupported("a call lacks its argument")
 		}
 		return f(args[0])
 	})
