@@ -11,6 +11,8 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/deployment/committed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
@@ -34,17 +36,17 @@ func (c *Change) baseGraph(ctx context.Context, bazel graph.Bazel, patterns []st
 }
 
 // Base returns the commit that the workspace is compared with.
-func (c *Change) Base() string { return c.base.Name }
+func (c *Change) Base() string { return c.Diff.Base.Name }
 
 // HasLostFiles reports whether the change has deleted a variable or backend file of a root, which then cannot be built.
 func (c *Change) HasLostFiles(d deployment.Deployment) bool {
-	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), func(name string) bool { return c.status[c.path(name)] == deleted })
+	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), func(name string) bool { return c.Status[c.Path(name)] == git.Deleted })
 }
 
 // Before returns the roots that the revision had. The graph has all of today's roots, and the evaluator is that of the working tree. With
 // an error, roots may be missing.
 func (c *Change) Before(ctx context.Context, bazel *graph.Bazel, g *graph.Graph, now *deployment.Evaluator) (deployment.Snapshot, error) {
-	revision, err := committed.Workspace{Dir: filepath.FromSlash(c.workspace), Tool: c.options.Tool}.At(ctx, c.base.Name)
+	revision, err := committed.Workspace{Dir: filepath.FromSlash(c.Workspace), Tool: c.options.Tool}.At(ctx, c.Diff.Base.Name)
 	if revision == nil {
 		return deployment.Snapshot{}, err
 	}
@@ -53,7 +55,7 @@ func (c *Change) Before(ctx context.Context, bazel *graph.Bazel, g *graph.Graph,
 	if err != nil {
 		return deployment.Snapshot{}, err
 	}
-	return before, errors.Join(c.unread, errQuery)
+	return before, errors.Join(c.Unread, errQuery)
 }
 
 // formerDeployments describes each root of the revision in the cheapest way: by today's rule if its definition has not changed, else by
@@ -63,7 +65,7 @@ func (c *Change) formerDeployments(
 ) ([]deployment.Deployment, error) {
 	former := map[string]deployment.Deployment{}
 	for _, d := range g.Deployments(c.options.Tool) {
-		if c.sharedDefinition(c.path(graph.Package(d.Label))) == "" && c.rootDefinition(d.Label) == "" {
+		if c.sharedDefinition(c.Path(graph.Package(d.Label))) == "" && c.rootDefinition(d.Label) == "" {
 			former[d.Label] = d
 		}
 	}
@@ -99,9 +101,9 @@ func allTargets(label string) string { return bazellabel.Of(bazellabel.Package(l
 // describeWritten describes a root that has a literal name in the revision's BUILD file.
 func (c *Change) describeWritten(ctx context.Context, label string, g *graph.Graph, revision *committed.Revision) deployment.Deployment {
 	dir := bazellabel.Package(label)
-	split := func(text string) (pkg, name string) { return bazellabel.Split(text, dir, c.pins.ownNames...) }
-	for _, file := range buildFiles(c.path(dir)) {
-		parsed := parseStarlark(file, c.before(ctx, file))
+	split := func(text string) (pkg, name string) { return bazellabel.Split(text, dir, c.OwnNames...) }
+	for _, file := range changeset.BuildFiles(c.Path(dir)) {
+		parsed := changeset.ParseStarlark(file, c.OldText(ctx, file))
 		call := parsed.RuleNamed(bazellabel.Name(label))
 		if call == nil {
 			continue

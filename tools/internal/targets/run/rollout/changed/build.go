@@ -9,7 +9,9 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
@@ -21,12 +23,12 @@ type buildEdit map[string]bool
 // also records their versions.
 func (c *Change) compareBuildFiles(ctx context.Context) {
 	c.edits = map[string]buildEdit{}
-	for _, file := range c.changed {
-		if !fsutil.IsBuildFile(file) || c.status[file] == added || c.status[file] == deleted || c.targets[file] != "" {
+	for _, file := range c.Changed {
+		if !fsutil.IsBuildFile(file) || c.Status[file] == git.Added || c.Status[file] == git.Deleted || c.Targets[file] != "" {
 			continue
 		}
-		oldRoots, oldRest, isOldValid := splitBuildFile(file, c.before(ctx, file))
-		roots, rest, isValid := splitBuildFile(file, readText(file))
+		oldRoots, oldRest, isOldValid := splitBuildFile(file, c.OldText(ctx, file))
+		roots, rest, isValid := splitBuildFile(file, changeset.ReadText(file))
 		if !isOldValid || !isValid || oldRest != rest {
 			continue
 		}
@@ -78,8 +80,8 @@ func (c *Change) sharedDefinition(dir string) string {
 	if _, concernsRoots := c.edits[file]; !concernsRoots {
 		return file
 	}
-	for _, other := range c.withLoads(buildFiles(dir), readText, c.loads) {
-		if changed := c.within(other); changed != "" && changed != file {
+	for _, other := range c.Loaded(changeset.BuildFiles(dir)...) {
+		if changed := c.Within(other); changed != "" && changed != file {
 			return changed
 		}
 	}
@@ -88,6 +90,6 @@ func (c *Change) sharedDefinition(dir string) string {
 
 // rootDefinition returns the BUILD file of a root if the root's own rule has changed.
 func (c *Change) rootDefinition(label string) string {
-	files := buildFiles(path.Join(c.workspace, graph.Package(label)))
+	files := changeset.BuildFiles(path.Join(c.Workspace, graph.Package(label)))
 	return xslices.Find(files, func(file string) bool { return c.edits[file][bazellabel.Name(label)] })
 }

@@ -4,25 +4,21 @@ package changed
 import (
 	"cmp"
 	"context"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
 // Change is what has happened in a workspace since a revision.
 type Change struct {
-	*diff
-	workspace string
-	options   config.Options
-	pins      pins
-	versions  versions
-	shrunk    map[string]string // by a package's directory, a change that may have removed files from its globs
+	*changeset.Set
+	options config.Options
+	shrunk  map[string]string // by a package's directory, a change that may have removed files from its globs
 
 	edits map[string]buildEdit // by file, of the BUILD files that have changed in their roots and pins alone
 
@@ -34,7 +30,6 @@ type Change struct {
 	loader      *config.Loader
 	queried     map[string]*graph.Graph // of the revision, by the patterns
 	definitions map[string]string       // by a package's directory
-	loads       map[string][]string     // by file
 	values      map[string]bool         // the variable and backend files of all roots
 }
 
@@ -46,39 +41,27 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 	o.Paths = true
 	o.Records = true
 	o.Install = config.InstallNothing
-	c = &Change{
-		workspace: filepath.ToSlash(o.Base), options: o, shrunk: map[string]string{},
-		definitions: map[string]string{}, loads: map[string][]string{}, queried: map[string]*graph.Graph{},
+	commit, err := mergeBase(ctx, o.Base, revision)
+	if err != nil {
+		return nil, cmp.Or(checkBranch(ctx, o.Base, revision), err)
+	}
+	c = &Change{options: o, shrunk: map[string]string{}, definitions: map[string]string{}, queried: map[string]*graph.Graph{}}
+	if c.Set, err = changeset.Since(ctx, o.Base, commit, o.Tool); err != nil {
+		return nil, err
 	}
 	if o.Remote != nil {
 		o.Remote = c.atRecordedVersion(o.Remote)
 	}
 	c.loader = config.NewLoader(o)
-	if c.diff, err = readDiff(ctx, c.workspace, revision); err != nil {
-		return nil, cmp.Or(checkBranch(ctx, c.workspace, revision), err)
-	}
-	c.compareVersionsFiles(ctx)
 	c.findShrunkPackages()
 	c.compareBuildFiles(ctx)
-	c.comparePins(ctx)
 	return c, nil
-}
-
-func (c *Change) path(name string) string { return path.Join(c.workspace, name) }
-
-// describe turns a changed file into a reason. No file is no reason.
-func (c *Change) describe(file string) string {
-	if file == "" {
-		return ""
-	}
-	verb := cmp.Or(map[string]string{added: "was added", deleted: "was deleted"}[c.status[file]], "changed")
-	return fsutil.Relative(c.workspace, file) + " " + verb
 }
 
 // Select returns the affected roots, each with the first reason that was found. Dependents of affected roots are affected.
 func (c *Change) Select(g *graph.Graph) map[string]string {
 	selected, own := map[string]string{}, map[string]string{}
-	if len(c.changed)+len(c.stray)+len(c.versions.changed) == 0 {
+	if len(c.Changed)+len(c.Stray)+len(c.RecordChanges()) == 0 {
 		return selected
 	}
 	c.values = c.allValues(g)
@@ -112,26 +95,26 @@ func hasExternalInput(g *graph.Graph, root *graph.Rule) (found bool) {
 
 // reason says why a root is affected, disregarding the roots before it.
 func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
-	if c.pins.all != "" {
-		return c.pins.all
+	if c.All != "" {
+		return c.All
 	}
 	own := c.valuesOf(g, root)
-	file := cmp.Or(c.within(own...), c.rootDefinition(root.Label))
+	file := cmp.Or(c.Within(own...), c.rootDefinition(root.Label))
 	var dirs []string
 	sources := map[string]bool{}        // of its modules, which have the variable files of all their roots
 	opaque := hasExternalInput(g, root) // a part of the configuration may not be in the checkout
 	built := inputsOfOtherRules(g, root)
 	g.Walk([]string{root.Label}, func(label string, rule *graph.Rule) bool {
-		pkg := c.path(graph.Package(label))
+		pkg := c.Path(graph.Package(label))
 		switch {
 		case file != "", rule != root && rule.IsRoot():
 			return false
 		case isSynced(rule, "tf_glob_files", "tf_glob") && !built[label]: // a plan reads the checkout; configurationReason has the patterns
 			return false
 		case graph.IsExternal(label):
-		case rule == nil && sources[label] && c.isForeign(c.path(graph.Path(label))):
+		case rule == nil && sources[label] && c.isForeign(c.Path(graph.Path(label))):
 		case rule == nil:
-			file = cmp.Or(c.within(c.path(graph.Path(label))), c.sharedDefinition(pkg))
+			file = cmp.Or(c.Within(c.Path(graph.Path(label))), c.sharedDefinition(pkg))
 		case isSynced(rule, "filegroup", "tf_data") && !built[label]: // a list, which cannot lose a file unnoticed
 			file = c.sharedDefinition(pkg)
 		default:
@@ -147,7 +130,7 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		return true
 	})
 	if file = cmp.Or(file, c.withinModules(dirs, dirs)); file != "" {
-		return c.describe(file)
+		return c.Describe(file)
 	}
 	return cmp.Or(c.configurationReason(g, root, dirs, opaque), c.libraryReason(g, root))
 }
@@ -179,5 +162,5 @@ func isSynced(rule *graph.Rule, kind, prefix string) bool {
 // directory returns where a module's configuration is, and whether a rule generates some of it.
 func (c *Change) directory(g *graph.Graph, module *graph.Rule) (dir string, generated bool) {
 	dir, generated = g.Directory(module, c.options.Tool)
-	return c.path(dir), generated
+	return c.Path(dir), generated
 }

@@ -130,19 +130,6 @@ provider "registry.terraform.io/hashicorp/random" { version = "3.1.0" }`)
 	}
 }
 
-// A root is selected by the source that it has written, which the lockfile spells differently.
-func TestFactOfNonASCIISource(t *testing.T) {
-	t.Parallel()
-	const branch = "git::https://git.acme.dev/net.git?ref="
-	c := &Change{options: config.Options{Tool: provider.Terraform}}
-	for _, stored := range []string{"versão", "vers{U+00E3}o"} {
-		got := c.readLockfile(`{"facts": {"//tf:extensions.bzl%tf_repositories": {"module/package/` + branch + stored + `": {}}}}`)
-		if want := c.moduleSubject(branch + "versão"); got[want] == nil {
-			t.Errorf("nothing about %q in %q", want, got)
-		}
-	}
-}
-
 // The workspace is in a directory of the module that it depends on.
 func TestEnclosingRepository(t *testing.T) {
 	t.Parallel()
@@ -175,8 +162,8 @@ func TestEnclosingRepository(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := change.pins.all != ""; got != c.selectsAll {
-			t.Errorf("%+v: the reason for all roots is %q", c, change.pins.all)
+		if got := change.All != ""; got != c.selectsAll {
+			t.Errorf("%+v: the reason for all roots is %q", c, change.All)
 		}
 	}
 }

@@ -3,23 +3,19 @@ package changed
 import (
 	"cmp"
 	"encoding/json"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/bmatcuk/doublestar/v4"
-
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/config/fileref"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
 // configurationReason looks for what Bazel's graph lacks: providers, remote modules and undeclared files elsewhere.
 func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []string, opaque bool) string {
 	var unreadable string
-	if len(c.changed)+len(c.versions.changed) > 0 {
+	if len(c.Changed)+len(c.RecordChanges()) > 0 {
 		unreadable = "its configuration cannot be analyzed, so any change may affect it"
 	}
 	module := g.Module(root)
@@ -39,7 +35,7 @@ func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []st
 		return unreadable
 	}
 	for _, call := range uses.Local {
-		dirs = append(dirs, c.path(call.Dir))
+		dirs = append(dirs, c.Path(call.Dir))
 	}
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
@@ -51,49 +47,33 @@ func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []st
 		arguments = append(arguments, config.Argument{File: file})
 	}
 	for _, p := range uses.Paths {
-		if slices.Contains(c.stray, c.path(p.Name)) {
+		if slices.Contains(c.Stray, c.Path(p.Name)) {
 			return p.Name + " was added"
 		}
 	}
 	mentioned := slices.Concat(dirs, c.loader.MentionedPaths(uses, dir, dirs, arguments))
 	partial := opaque || len(uses.MissingLocal)+len(uses.MissingRemote) > 0
-	return cmp.Or(c.describe(c.withinModules(mentioned, dirs)), c.describe(c.read(uses.Paths)), c.pinReason(root, dir, uses, partial))
+	return cmp.Or(c.Describe(c.withinModules(mentioned, dirs)), c.Describe(c.read(uses.Paths)), c.pinReason(root, dir, uses, partial))
 }
 
 // read returns a changed file that an expression may read.
 func (c *Change) read(paths []fileref.Path) string {
 	for _, p := range paths {
-		var file string
 		if p.Glob != "" {
-			file = c.matching(p)
-		} else if !p.IsPrefix {
-			file = c.within(c.path(p.Name))
-		}
-		if file != "" {
+			for file := range c.Matching(p) {
+				return file
+			}
+		} else if file := c.Within(c.Path(p.Name)); file != "" && !p.IsPrefix {
 			return file
 		}
 	}
 	return ""
 }
 
-// matching returns a changed file that a fileset matches. A link or a submodule counts as a whole, since it may hold matches.
-func (c *Change) matching(p fileref.Path) string {
-	dir, pattern := p.Matches()
-	fixed, _ := doublestar.SplitPattern(pattern)
-	top := c.path(path.Join(dir, fixed))
-	return c.withinExcept(func(file string) bool {
-		isBehindLink := !strings.HasPrefix(file, top+"/") || slices.ContainsFunc(below(c.links, top), func(link string) bool {
-			return strings.HasPrefix(file+"/", c.targets[link]+"/")
-		})
-		mayHoldFiles := c.wasNoFile[file] || c.status[file] != deleted && !isFile(file)
-		return !p.MayRead(fsutil.Relative(c.workspace, file)) && !isBehindLink && !mayHoldFiles
-	}, top)
-}
-
 func (c *Change) variables(g *graph.Graph, root *graph.Rule) (arguments []config.Argument) {
 	g.Walk(root.Attribute("var_files").List, func(label string, rule *graph.Rule) bool {
 		if rule == nil && strings.Contains(label, ".tfvars") {
-			arguments = append(arguments, config.Argument{File: c.path(graph.Path(label))})
+			arguments = append(arguments, config.Argument{File: c.Path(graph.Path(label))})
 		}
 		return true
 	})

@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
@@ -121,7 +122,7 @@ func TestSelectEnvironments(t *testing.T) {
 }
 
 func TestOnlyVersion(t *testing.T) {
-	c := &Change{options: config.Options{Tool: provider.Terraform}}
+	c := &Change{Set: &changeset.Set{Tool: provider.Terraform}}
 	random, err := provider.ParseAddress("hashicorp/random", provider.Terraform)
 	if err != nil {
 		t.Fatal(err)

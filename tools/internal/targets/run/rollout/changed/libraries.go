@@ -2,107 +2,22 @@ package changed
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/bazelbuild/buildtools/labels"
 
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
-// libraries is the subject of what other extensions and repository rules are told, such as go.mod. They can only change the repositories
-// that they declare.
-const libraries = "libraries"
-
-// splitLibraries divides the statements of a module file into those about other extensions and repository rules, and the rest.
-func splitLibraries(parsed *build.File) (others, rest *build.File) {
-	others, rest = &build.File{Path: parsed.Path}, &build.File{Path: parsed.Path}
-	proxies := map[string]bool{}
-	for _, statement := range parsed.Stmt {
-		if assignment, ok := statement.(*build.AssignExpr); ok && isOtherProxy(assignment.RHS) {
-			proxies[build.FormatString(assignment.LHS)] = true
-		}
-		if call, ok := statement.(*build.CallExpr); ok && proxies[receiver(call)] {
-			others.Stmt = append(others.Stmt, statement)
-		} else {
-			rest.Stmt = append(rest.Stmt, statement)
-		}
-	}
-	return others, rest
-}
-
-// isOtherProxy reports whether an expression gives access to an extension or a repository rule that is not one of these rules.
-func isOtherProxy(expr build.Expr) bool {
-	call, ok := expr.(*build.CallExpr)
-	if !ok || strings.Contains(build.FormatString(call), "//tf:extensions.bzl") {
-		return false
-	}
-	return slices.Contains([]string{"use_extension", "use_repo_rule"}, build.FormatString(call.X))
-}
-
-// receiver returns the proxy that a call is about: x in x.tag(), x() and use_repo(x).
-func receiver(call *build.CallExpr) string {
-	name, _, _ := strings.Cut(build.FormatString(call.X), ".")
-	if name == "use_repo" && len(call.List) > 0 {
-		return build.FormatString(call.List[0])
-	}
-	return name
-}
-
-// noteRepositories remembers the modules that a module file depends on, and whether our own tags name a file of another repository.
-func (c *Change) noteRepositories(rest *build.File) {
-	for _, call := range rest.Rules("") {
-		if call.Kind() == "bazel_dep" {
-			c.pins.modules = append(c.pins.modules, cmp.Or(call.AttrString("repo_name"), call.AttrString("name")))
-		}
-		if isTag := strings.Contains(call.Kind(), "."); !isTag {
-			continue
-		}
-		build.Walk(call.Call, func(expr build.Expr, _ []build.Expr) {
-			if text, ok := expr.(*build.StringExpr); ok && strings.HasPrefix(text.Value, "@") && c.isDeclaredRepository(text.Value) {
-				c.pins.needLibraries = true
-			}
-		})
-	}
-}
-
-// isDeclaredRepository reports whether a label is in a repository that an extension or a repository rule may have declared.
-func (c *Change) isDeclaredRepository(label string) bool {
-	name := labels.Parse(label).Repository
-	return name != "" && !slices.Contains(slices.Concat(c.pins.modules, c.pins.ownNames, []string{"bazel_tools"}), name)
-}
-
-// companions are the files that an extension reads besides the one that it is given.
-var companions = map[string][]string{
-	"go.mod":     {"go.sum"},
-	"go.work":    {"go.mod", "go.sum", "go.work.sum"},
-	"Cargo.toml": {"Cargo.lock", "Cargo.toml"},
-}
-
-// changedLibraryFile returns a changed file among those that other extensions read.
-func (c *Change) changedLibraryFile() string {
-	if file := c.within(c.pins.libraryFiles...); file != "" {
-		return file
-	}
-	for _, named := range c.pins.libraryFiles {
-		for _, file := range below(c.changed, path.Dir(named)) {
-			if slices.Contains(companions[path.Base(named)], path.Base(file)) {
-				return file
-			}
-		}
-	}
-	return ""
-}
-
 // libraryReason says why a change of another language's dependencies may affect a root.
 func (c *Change) libraryReason(g *graph.Graph, root *graph.Rule) string {
-	if c.pins.libraries == "" {
+	if c.Libraries == "" {
 		return ""
 	}
 	if input := cmp.Or(g.BuiltInput(root), c.loadedFromLibrary(g, root)); input != "" {
-		return c.pins.libraries + ", and the root uses " + input
+		return c.Libraries + ", and the root uses " + input
 	}
 	return ""
 }
@@ -113,13 +28,13 @@ func (c *Change) loadedFromLibrary(g *graph.Graph, root *graph.Rule) string {
 	g.Walk([]string{root.Label}, func(label string, rule *graph.Rule) bool {
 		isOwn := rule != nil && (rule == root || !rule.IsRoot()) && rule.Kind != "tf_check"
 		if isOwn {
-			files = append(files, buildFiles(c.path(graph.Package(label)))...)
+			files = append(files, changeset.BuildFiles(c.Path(graph.Package(label)))...)
 		}
 		return isOwn
 	})
 	slices.Sort(files)
-	for _, file := range c.withLoads(slices.Compact(files), readText, c.loads) {
-		for _, statement := range parseStarlark(file, readText(file)).Stmt {
+	for _, file := range c.Loaded(slices.Compact(files)...) {
+		for _, statement := range changeset.ParseStarlark(file, changeset.ReadText(file)).Stmt {
 			if load, ok := statement.(*build.LoadStmt); ok && c.isLibraryLoad(load.Module.Value) {
 				return load.Module.Value
 			}
@@ -129,5 +44,5 @@ func (c *Change) loadedFromLibrary(g *graph.Graph, root *graph.Rule) string {
 }
 
 func (c *Change) isLibraryLoad(label string) bool {
-	return c.isDeclaredRepository(label) && !strings.HasSuffix(label, "//tf:defs.bzl")
+	return c.IsDeclaredRepository(label) && !strings.HasSuffix(label, "//tf:defs.bzl")
 }

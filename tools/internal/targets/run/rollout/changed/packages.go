@@ -12,86 +12,36 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bazelbuild/buildtools/build"
-
 	"rules_tf_mirror/tools/internal/format/bazellabel"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
-func buildFiles(dir string) []string { return []string{dir + "/BUILD.bazel", dir + "/BUILD"} }
-func isPackage(dir string) bool      { return slices.ContainsFunc(buildFiles(dir), isFile) }
-
-// packageOf returns the directory of the package that a file is in.
-func (c *Change) packageOf(file string) string {
-	dir := path.Dir(file)
-	for len(dir) > len(c.workspace) && !isPackage(dir) {
-		dir = path.Dir(dir)
-	}
-	return dir
-}
-
 // findShrunkPackages notes the changes that leave no trace in today's graph.
 func (c *Change) findShrunkPackages() {
-	for _, file := range c.changed {
-		if c.status[file] == added && fsutil.IsBuildFile(file) {
-			c.shrunk[c.packageOf(path.Dir(file))] = file
-		} else if !isFile(file) { // deleted, or a submodule or a link that may have lost files
-			c.shrunk[c.packageOf(file)] = file
+	for _, file := range c.Changed {
+		if c.Status[file] == git.Added && fsutil.IsBuildFile(file) {
+			c.shrunk[c.PackageOf(path.Dir(file))] = file
+		} else if !changeset.IsFile(file) { // deleted, or a submodule or a link that may have lost files
+			c.shrunk[c.PackageOf(file)] = file
 		}
 	}
-	for _, link := range c.links {
-		if !isFile(link) {
-			if file := c.within(link); file != "" {
-				c.shrunk[c.packageOf(link)] = file
+	for _, link := range c.Links {
+		if !changeset.IsFile(link) {
+			if file := c.Within(link); file != "" {
+				c.shrunk[c.PackageOf(link)] = file
 			}
 		}
 	}
-}
-
-// labelFile returns the file that a label in another file names. It is empty for another repository.
-func (c *Change) labelFile(label, in string) string {
-	dir, name := bazellabel.Split(label, fsutil.Relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
-	if dir == "" {
-		return ""
-	}
-	return path.Join(c.workspace, dir, name)
-}
-
-// parseStarlark returns no statements for an invalid file, which Bazel reports.
-func parseStarlark(file, text string) *build.File {
-	if parsed, err := build.Parse(file, []byte(text)); err == nil {
-		return parsed
-	}
-	return &build.File{}
-}
-
-// withLoads returns Starlark files and the files of the workspace that they load, transitively.
-func (c *Change) withLoads(files []string, read func(string) string, cache map[string][]string) []string {
-	for i := 0; i < len(files); i++ {
-		loads, known := cache[files[i]]
-		if !known {
-			for _, statement := range parseStarlark(files[i], read(files[i])).Stmt {
-				if load, ok := statement.(*build.LoadStmt); ok {
-					loads = append(loads, c.labelFile(load.Module.Value, files[i]))
-				}
-			}
-			cache[files[i]] = loads
-		}
-		for _, file := range loads {
-			if file != "" && !slices.Contains(files, file) {
-				files = append(files, file)
-			}
-		}
-	}
-	return files
 }
 
 // definition returns a changed file among a package's BUILD file and what that loads.
 func (c *Change) definition(dir string) string {
 	file, known := c.definitions[dir]
 	if !known {
-		file = c.within(c.withLoads(buildFiles(dir), readText, c.loads)...)
+		file = c.Within(c.Loaded(changeset.BuildFiles(dir)...)...)
 		c.definitions[dir] = file
 	}
 	return file
@@ -104,7 +54,7 @@ func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph
 	former = slices.DeleteFunc(append(former, base.Roots...), func(label string) bool { return slices.Contains(g.Roots, label) })
 	remaining := map[string]bool{} // packages, which the graph's patterns may not cover
 	for _, label := range former {
-		if isPackage(c.path(graph.Package(label))) {
+		if changeset.IsPackage(c.Path(graph.Package(label))) {
 			remaining[allTargets(label)] = true
 		}
 	}
@@ -116,7 +66,7 @@ func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph
 		former = slices.DeleteFunc(former, func(label string) bool { return slices.Contains(current, label) })
 	}
 	slices.Sort(former)
-	return slices.Compact(former), errors.Join(c.unread, errBase)
+	return slices.Compact(former), errors.Join(c.Unread, errBase)
 }
 
 // formerRoots reads the affected BUILD files as the revision had them. It returns the roots with literal names, and
@@ -125,21 +75,21 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 	texts, loads := map[string]string{}, map[string][]string{}
 	read := func(file string) string {
 		if _, known := texts[file]; !known {
-			texts[file] = c.before(ctx, file)
+			texts[file] = c.OldText(ctx, file)
 		}
 		return texts[file]
 	}
 	mentionsRoots := func(file string) bool { return strings.Contains(read(file), graph.RootKind) }
-	files := slices.DeleteFunc(slices.Concat(c.tracked, c.changed), func(file string) bool { return !fsutil.IsBuildFile(file) })
+	files := slices.DeleteFunc(slices.Concat(c.Tracked, c.Changed), func(file string) bool { return !fsutil.IsBuildFile(file) })
 	slices.Sort(files)
-	for _, file := range below(slices.Compact(files), c.workspace) {
+	for _, file := range changeset.Below(slices.Compact(files), c.Workspace) {
 		dir := path.Dir(file)
 		if c.definition(dir) == "" && c.shrunk[dir] == "" {
 			continue
 		}
-		pkg := fsutil.Relative(c.workspace, dir)
+		pkg := fsutil.Relative(c.Workspace, dir)
 		literal := 0
-		for _, rule := range parseStarlark(file, read(file)).Rules(graph.RootKind) {
+		for _, rule := range changeset.ParseStarlark(file, read(file)).Rules(graph.RootKind) {
 			if name := rule.ExplicitName(); name != "" {
 				roots, literal = append(roots, bazellabel.Of(pkg, name)), literal+1
 			}
@@ -147,7 +97,7 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 		const inLoad = 1
 		mentions := strings.Count(read(file), graph.RootKind)
 		if mentions > 0 && (literal == 0 || mentions > literal+inLoad) ||
-			slices.ContainsFunc(c.withLoads([]string{file}, read, loads)[1:], mentionsRoots) {
+			slices.ContainsFunc(c.WithLoads([]string{file}, read, loads)[1:], mentionsRoots) {
 			computed = append(computed, bazellabel.Of(pkg, "*"))
 		}
 	}
@@ -161,10 +111,10 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, removeReadOnly(dir)) }()
-	if err := c.base.Export(ctx, dir); err != nil {
+	if err := c.Diff.Base.Export(ctx, dir); err != nil {
 		return nil, err
 	}
-	bazel.Workspace = filepath.Join(dir, "tree", fsutil.Relative(c.top, c.workspace))
+	bazel.Workspace = filepath.Join(dir, "tree", fsutil.Relative(c.Top, c.Workspace))
 	// With --batch, `ps` would show every variable of the environment. After a signal there is no time for a shutdown, but a server stops
 	// when its output base is deleted. The idle time is for a kill, which deletes nothing.
 	bazel.Startup = []string{"--output_base=" + filepath.Join(dir, "output"), "--max_idle_secs=5"}

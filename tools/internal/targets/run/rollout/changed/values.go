@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -18,7 +19,7 @@ import (
 // valuesOf returns the variable and backend files of a root.
 func (c *Change) valuesOf(g *graph.Graph, root *graph.Rule) (files []string) {
 	names, _ := g.Files(slices.Concat(root.Attribute("var_files").List, root.Attribute("backend_files").List))
-	files = xslices.Map(names, c.path)
+	files = xslices.Map(names, c.Path)
 	if module := g.Module(root); module != nil {
 		dir, _ := c.directory(g, module)
 		files = append(files, c.flagFiles(dir, root)...)
@@ -34,7 +35,7 @@ func (c *Change) flagFiles(dir string, root *graph.Rule) (files []string) {
 	}
 	caller, err := filepath.EvalSymlinks(c.Caller)
 	if err != nil || c.Caller == "" {
-		caller = c.workspace
+		caller = c.Workspace
 	}
 	for _, name := range slices.Concat(tfcli.FlagFiles(process.Env(c.options.Inputs.Environ).Get), tfcli.FlagFiles(own.Get)) {
 		files = append(files, filepath.ToSlash(fsutil.Absolute(dir, name)), filepath.ToSlash(fsutil.Absolute(caller, name)))
@@ -63,7 +64,7 @@ func (c *Change) isForeign(file string) bool {
 // withinModules returns a changed file at or below paths, for a root with modules in dirs. It passes over what belongs to
 // other roots, unless the configuration mentions its name.
 func (c *Change) withinModules(paths, dirs []string) string {
-	return c.withinExcept(func(file string) bool {
+	return c.WithinExcept(func(file string) bool {
 		if _, concernsRoots := c.edits[file]; concernsRoots {
 			return true
 		}
@@ -77,7 +78,7 @@ func (c *Change) mentions(dir, text string) bool {
 		if !filekind.IsConfiguration(name, c.options.Tool) {
 			continue
 		}
-		for line := range strings.Lines(readText(path.Join(dir, name))) {
+		for line := range strings.Lines(changeset.ReadText(path.Join(dir, name))) {
 			code := strings.TrimSpace(line)
 			if strings.Contains(code, text) && !strings.HasPrefix(code, "#") && !strings.HasPrefix(code, "//") {
 				return true
@@ -89,8 +90,8 @@ func (c *Change) mentions(dir, text string) bool {
 
 // UnusedValues returns the changed variable and backend files that no root of a graph uses, relative to the workspace.
 func (c *Change) UnusedValues(g *graph.Graph) (names []string) {
-	candidates := slices.DeleteFunc(slices.Clone(below(c.changed, c.workspace)), func(file string) bool {
-		return !environment.HoldsValues(fsutil.Relative(c.workspace, file)) || !isFile(file) || c.isAutoLoaded(file)
+	candidates := slices.DeleteFunc(slices.Clone(changeset.Below(c.Changed, c.Workspace)), func(file string) bool {
+		return !environment.HoldsValues(fsutil.Relative(c.Workspace, file)) || !changeset.IsFile(file) || c.isAutoLoaded(file)
 	})
 	if len(candidates) == 0 {
 		return nil
@@ -98,11 +99,11 @@ func (c *Change) UnusedValues(g *graph.Graph) (names []string) {
 	used := map[string]bool{}
 	for file := range c.allValues(g) {
 		used[file] = true
-		used[c.within(file)] = true // the target of a link
+		used[c.Within(file)] = true // the target of a link
 	}
 	for _, file := range candidates {
 		if !used[file] {
-			names = append(names, fsutil.Relative(c.workspace, file))
+			names = append(names, fsutil.Relative(c.Workspace, file))
 		}
 	}
 	return names

@@ -10,10 +10,70 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
+
+// The lock file gains a package of the module, which only dev's record selects.
+func TestUpgradedModuleSelectsOnlyItsUsers(t *testing.T) {
+	t.Parallel()
+	const call = "module \"vpc\" {\nsource = \"acme/vpc/aws\"\nversion = \"~> 5.0\"\n}\n"
+	record := func(version string) string {
+		return "id = \"3fa29c1e\"\nmodule \"acme/vpc/aws\" {\n  version = \"" + version + "\"\n}\n"
+	}
+	lock := func(packages ...string) string {
+		return `{"facts": {"//tf:extensions.bzl%tf_repositories": {` + strings.Join(packages, ",") + "}}}"
+	}
+	packaged := func(version, sum string) string {
+		return `"module/package/` + vpc + "/" + version + `": {"sha256": "` + sum + `"}`
+	}
+	runner := git.Runner{Dir: t.TempDir()}
+	write := func(files map[string]string) {
+		for name, text := range files {
+			if err := fsutil.Save(filepath.Join(runner.Dir, name), text); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	write(map[string]string{
+		"dev/main.tf": call, "dev/locked.tfversions": record("5.0.0"), "prod/main.tf": call, "prod/locked.tfversions": record("5.0.0"),
+		"MODULE.bazel.lock": lock(packaged("5.0.0", "a")),
+	})
+	for _, command := range []string{"init", "add .", "commit -m base"} {
+		if _, err := runner.Run(t.Context(), strings.Fields(command)...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	g, facts := &graph.Graph{Rules: map[string]*graph.Rule{}, Roots: []string{"//dev:tf", "//prod:tf"}}, fact.Facts{}
+	for _, label := range g.Roots {
+		own := strings.TrimSuffix(label, "tf") + "m"
+		g.Rules[own] = &graph.Rule{Label: own, Kind: graph.ModuleKind}
+		g.Rules[label] = &graph.Rule{
+			Label: label, Kind: graph.RootKind, Inputs: []string{own}, Attributes: []graph.Attribute{{Name: "module", Text: own}},
+		}
+	}
+	for _, version := range []string{"5.0.0", "5.1.0"} {
+		facts.Set(fact.ResolveModuleKey(vpc, version), map[string]string{"version": version})
+		facts.Set(fact.ModuleCallsKey(vpc+"/"+version, ""), fact.ModuleCalls{Tool: provider.Terraform, Modules: []fact.Module{}})
+	}
+	for sumOfProd, want := range map[string]string{"a": "//dev:tf", "replaced": "//dev:tf //prod:tf"} {
+		write(map[string]string{
+			"dev/locked.tfversions": record("5.1.0"), "MODULE.bazel.lock": lock(packaged("5.0.0", sumOfProd), packaged("5.1.0", "b")),
+		})
+		options := config.Options{Tool: provider.Terraform, Remote: module.Known(facts, provider.Terraform)}
+		change, err := Since(t.Context(), runner.Dir, "HEAD", options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := change.Select(g); strings.Join(slices.Sorted(maps.Keys(got)), " ") != want {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
+}
 
 func TestVersionsFileSelectsItsRoots(t *testing.T) {
 	t.Parallel()

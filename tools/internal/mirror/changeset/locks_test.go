@@ -1,4 +1,4 @@
-package changed
+package changeset
 
 import (
 	"os"
@@ -52,7 +52,7 @@ func TestGeneratedLocksAreNoChange(t *testing.T) {
 	d, err := readDiff(t.Context(), top, "HEAD")
 	must(err)
 	for dir, c := range cases {
-		if got := d.within(file(dir)) != ""; got != c.isChange {
+		if got := d.Within(file(dir)) != ""; got != c.isChange {
 			t.Errorf("%s: is a change: %v", dir, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package changed
+package changeset
 
 import (
 	"encoding/json"
@@ -11,9 +11,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 )
 
-func (c *Change) readModuleFile(text string) statements {
+func (c *Set) readModuleFile(text string) statements {
 	s := statements{}
-	parsed := parseStarlark("MODULE.bazel", text)
+	parsed := ParseStarlark("MODULE.bazel", text)
 	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) { *expr.Comment() = build.Comments{} })
 	others, parsed := splitLibraries(parsed)
 	s.add(libraries, build.FormatString(others))
@@ -35,7 +35,7 @@ func (c *Change) readModuleFile(text string) statements {
 			}
 			if entries := tag.AttrStrings("mirror"); tag.Kind() == proxy+".download" && entries != nil {
 				for _, entry := range entries {
-					s.add(c.providerSubject(entry), entry)
+					s.add(c.ProviderSubject(entry), entry)
 				}
 				tag.DelAttr("mirror")
 			}
@@ -46,22 +46,24 @@ func (c *Change) readModuleFile(text string) statements {
 	return s
 }
 
-func (c *Change) readMirrorJSON(text string) statements {
+func (c *Set) readMirrorJSON(text string) statements {
 	file, err := mirrorjson.Parse([]byte(text))
 	if err != nil || strings.TrimSpace(text) == "" {
 		return statements{anything: {text}}
 	}
 	s := statements{}
 	for _, entry := range file.Manual() {
-		s.add(c.providerSubject(entry), entry)
+		s.add(c.ProviderSubject(entry), entry)
 	}
 	for key, decision := range file.Record {
 		switch about := fact.ParseKey(key); {
 		case isPlanIndependent(about):
+		case isOfTerragrunt(about):
+			s.add(terragruntRelease, []string{key, decision})
 		case about.Subject == fact.OfModule:
 			s.add(c.moduleSubject(about.Source), []string{key, decision})
 		case about.Subject == fact.OfProvider:
-			s.add(c.providerSubject(about.Source), []string{key, decision})
+			s.add(c.ProviderSubject(about.Source), []string{key, decision})
 		default:
 			s.add(anything, []string{key, decision})
 		}
@@ -76,11 +78,11 @@ func (c *Change) readMirrorJSON(text string) statements {
 }
 
 // subject takes either a provider or a module.
-func (c *Change) subject(provider, module string) string {
+func (c *Set) subject(provider, module string) string {
 	if module != "" {
 		return c.moduleSubject(module)
 	}
-	return c.providerSubject(provider)
+	return c.ProviderSubject(provider)
 }
 
 // isPlanIndependent reports whether no plan depends on a fact.
@@ -89,11 +91,15 @@ func isPlanIndependent(key fact.Key) bool {
 	case fact.HashTopic, fact.RetryTopic, fact.SignerTopic, fact.VerifiedTopic:
 		return true
 	}
-	isOtherTool := strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs" || key.Source == fact.Terragrunt
+	isOtherTool := strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs"
 	return key.Subject == fact.OfTool && isOtherTool
 }
 
-func (c *Change) readLockfile(text string) statements {
+func isOfTerragrunt(key fact.Key) bool {
+	return key.Subject == fact.OfTool && key.Source == fact.Terragrunt
+}
+
+func (c *Set) readLockfile(text string) statements {
 	lock, err := lockfile.ParseExtensions("MODULE.bazel.lock", []byte(text))
 	if err != nil {
 		return statements{anything: {text}}
@@ -116,12 +122,17 @@ func (c *Change) readLockfile(text string) statements {
 				subject = libraries
 			case isPlanIndependent(about), fact.IsStackKey(key):
 				continue
+			case isOfTerragrunt(about):
+				subject = terragruntRelease
 			case about.Subject == fact.OfModule:
 				subject = c.moduleSubject(about.Source)
+				if about.Topic == fact.PackageTopic {
+					s.add(packageSubject(about.Source, about.Version), []any{key, value})
+				}
 			case about.Subject == fact.OfProvider:
-				subject = c.providerSubject(about.Source)
+				subject = c.ProviderSubject(about.Source)
 				if about.Topic == fact.PackageTopic && subject != anything {
-					s.add(subject+" "+about.Version, []any{key, value})
+					s.add(withVersion(subject, about.Version), []any{key, value})
 				}
 			}
 			s.add(subject, []any{key, value})

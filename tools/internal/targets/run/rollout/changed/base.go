@@ -8,8 +8,22 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
+// mergeBase returns the commit at which HEAD has left a revision.
+func mergeBase(ctx context.Context, workspace, revision string) (commit string, err error) {
+	runner, qualified := git.Runner{Dir: workspace}, git.Qualify(revision)
+	if _, err := runner.Line(ctx, "rev-parse", "--show-cdup"); err != nil {
+		return "", fmt.Errorf("--changed needs a git repository: %w", err)
+	}
+	if err = runner.CheckRef(ctx, qualified); err != nil {
+		err = fmt.Errorf("%s is not in this clone (%w)", qualified, err)
+	} else if commit, err = runner.Line(ctx, "merge-base", "--end-of-options", qualified, "HEAD"); err == nil {
+		return commit, nil
+	}
+	return "", fmt.Errorf("no merge base of %q and HEAD: %w\nFetch its history; actions/checkout needs fetch-depth: 0", revision, err)
+}
+
 // checkBranch fails for a revision that does not exist, if the repository has that branch under its other usual name. Without such
-// a branch the cause is more likely a shallow clone, which readDiff explains.
+// a branch the cause is more likely a shallow clone, which mergeBase explains.
 func checkBranch(ctx context.Context, workspace, revision string) error {
 	runner := git.Runner{Dir: workspace}
 	exists := func(name string) bool {

@@ -1,4 +1,4 @@
-package changed
+package changeset
 
 import (
 	"path/filepath"
@@ -8,12 +8,12 @@ import (
 )
 
 // addRepository notes the path attribute of a local repository.
-func (c *Change) addRepository(dir string) {
-	if top := filepath.ToSlash(fsutil.Absolute(c.workspace, dir)); ignores(top, c.workspace) {
+func (c *Set) addRepository(dir string) {
+	if top := filepath.ToSlash(fsutil.Absolute(c.Workspace, dir)); ignores(top, c.Workspace) {
 		c.pins.around = append(c.pins.around, top)
 		return
 	}
-	c.pins.named = append(c.pins.named, dir, c.path(dir))
+	c.pins.named = append(c.pins.named, dir, c.Path(dir))
 }
 
 // ignores reports whether the .bazelignore of a repository covers a directory, as a module's does for its examples.
@@ -22,6 +22,6 @@ func ignores(repository, dir string) bool {
 }
 
 // changeAround returns a changed file of the repositories around the workspace.
-func (c *Change) changeAround() string {
-	return c.withinExcept(func(file string) bool { return fsutil.IsWithin(c.workspace, file) }, c.pins.around...)
+func (c *Set) changeAround() string {
+	return c.WithinExcept(func(file string) bool { return fsutil.IsWithin(c.Workspace, file) }, c.pins.around...)
 }

@@ -1,4 +1,4 @@
-package changed
+package changeset
 
 import (
 	"os/exec"
@@ -45,28 +45,15 @@ func TestBloblessClone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := map[string]string{dir + "/BUILD": "M", dir + "/gone": deleted, dir + "/script": "M"}
-		if diff := cmp.Diff(want, d.status); diff != "" {
+		want := map[string]string{dir + "/BUILD": "M", dir + "/gone": git.Deleted, dir + "/script": "M"}
+		if diff := cmp.Diff(want, d.Status); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", script, diff)
 		}
-		if diff := cmp.Diff([]string{dir + "/lib/link", dir + "/link"}, d.links); diff != "" {
+		if diff := cmp.Diff([]string{dir + "/lib/link", dir + "/link"}, d.Links); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", script, diff)
 		}
-		if text := d.before(t.Context(), dir+"/BUILD"); text != wantText || (d.unread != nil) != (wantText == "") {
-			t.Errorf("%s: got %q, %v", script, text, d.unread)
-		}
-	}
-}
-
-func TestTagCannotReplaceTheBase(t *testing.T) {
-	dir := bloblessClone(t, `git update-ref refs/remotes/origin/fetched HEAD~
-for name in fetched missing; do git tag origin/$name; git tag refs/remotes/origin/$name; done`)
-	for _, remote := range []string{"origin/", "refs/remotes/origin/"} {
-		if d, err := readDiff(t.Context(), dir, remote+"fetched"); err != nil || d.status[dir+"/gone"] != deleted {
-			t.Errorf("%sfetched: got %+v, %v; want the changes since the remote branch", remote, d, err)
-		}
-		if _, err := readDiff(t.Context(), dir, remote+"missing"); err == nil {
-			t.Errorf("%smissing: a tag was taken for the remote branch", remote)
+		if text := d.OldText(t.Context(), dir+"/BUILD"); text != wantText || (d.Unread != nil) != (wantText == "") {
+			t.Errorf("%s: got %q, %v", script, text, d.Unread)
 		}
 	}
 }
