@@ -105,18 +105,27 @@ func addressesOf(r config.Reference, c stateaddr.Context, services []service) (a
 		return hostedAddresses(organization, c, services)
 	}
 	backend, _ := text(r.Arguments, "backend")
-	settings, isSet := r.Arguments["config"]
-	if !isSet {
-		settings = cty.EmptyObjectVal
-	}
-	isObject := settings.Type().IsObjectType() || settings.Type().IsMapType()
-	if !settings.IsKnown() || settings.IsNull() || !isObject {
+	settings, isKnown := settingsOf(r)
+	if !isKnown {
 		return nil
 	}
-	if a := stateaddr.Locate(backend, settings.AsValueMap(), c).Address; a.IsKnown() {
+	if a := stateaddr.Locate(backend, settings, c).Address; a.IsKnown() {
 		addresses = append(addresses, a)
 	}
 	return addresses
+}
+
+// settingsOf returns the config argument of a reference.
+func settingsOf(r config.Reference) (_ map[string]cty.Value, isKnown bool) {
+	settings, isSet := r.Arguments["config"]
+	if !isSet {
+		return nil, true
+	}
+	isObject := settings.Type().IsObjectType() || settings.Type().IsMapType()
+	if !settings.IsKnown() || settings.IsNull() || !isObject {
+		return nil, false
+	}
+	return settings.AsValueMap(), true
 }
 
 // hostedAddresses tries the services of all roots, since a provider block chooses the host and the default organization.

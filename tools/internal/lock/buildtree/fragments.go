@@ -110,6 +110,11 @@ func findLinkers(t *Tree) map[string][]*Directory {
 	return linkers
 }
 
+// LinkedConfiguration returns the configuration files to which another directory links.
+func (t *Tree) LinkedConfiguration() map[string]bool {
+	return xslices.Set(slices.Collect(maps.Keys(findLinkers(t))))
+}
+
 // needsOthers reports whether the files of a directory make sense only in the directories that link to them. Otherwise it may be a root
 // itself, as when prod links to all files of dev.
 func needsOthers(t *Tree, d *Directory, linkers []*Directory) bool {

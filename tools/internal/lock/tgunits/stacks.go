@@ -29,6 +29,8 @@ type stacks struct {
 	mistakes   map[string]error // likewise: Terragrunt could not follow it either
 	isListed   map[string]bool  // likewise: only the directive leaves a remote template unlocked
 
+	evaluated map[string]terragrunt.Stack // by the directory of the stack file
+
 	omitted []string // that directory, for each block that cannot be followed
 
 	remote      map[string]remoteStack // by stack file, if that has remote templates
@@ -67,6 +69,7 @@ func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Di
 	s.mistakes, s.isListed, s.remote = map[string]error{}, map[string]bool{}, map[string]remoteStack{}
 	s.isExcluded = t.ExcludedByName()
 	evaluated, isNested := map[string]terragrunt.Stack{}, map[string]bool{}
+	s.evaluated = evaluated
 	note := func(d *buildtree.Directory, stack terragrunt.Stack) {
 		evaluated[d.Path] = stack
 		for _, template := range stack.Nested {

@@ -33,6 +33,7 @@ type Options struct {
 	SkipsTests bool // a Terraform before 1.6 reads no test files, and would drop their providers from a committed lock file
 
 	recorded map[string]bool // the files of the units whose records have a required block; set by Read
+	traces   bool            // as terragrunt.Evaluator.IsTracing
 }
 
 // required returns the blocks of what a directory has required at the last lock.
@@ -145,9 +146,19 @@ func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
 	return isUnit(d) || file.HasInclude || file.Source.Line > 0 || len(d.Configuration) > 0 && len(file.Copied) == 0
 }
 
-// Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
-func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
-	o.recorded = recordedUnits(t, o.Book)
+// collected are the units of a tree after their evaluation, and before their sources are read.
+type collected struct {
+	units     []*unit
+	result    Units // so far
+	evaluated map[string]terragrunt.Unit
+	stacks    stacks
+	stackDirs []*buildtree.Directory
+	declared  []provider.Address // by files that several units include
+	ignored   *ignoredFiles
+}
+
+// collect evaluates the units under the directive or a pattern.
+func collect(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (collected, error) {
 	dirs, stackDirs := selectDirectories(t, o.Patterns, findings)
 	var evaluated map[string]terragrunt.Unit
 	var stacks stacks
@@ -159,8 +170,9 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	if len(dirs)+len(stackDirs) > 0 {
 		var err error
 		if evaluator, ignored, err = newEvaluator(ctx, t); err != nil {
-			return Units{}, err
+			return collected{}, err
 		}
+		evaluator.IsTracing = o.traces
 		stacks = readStacks(t, evaluator, stackDirs, o, findings)
 		dirs = stacks.withGenerated(t, evaluator, dirs)
 		evaluated = evaluateAll(t, evaluator, dirs, stacks)
@@ -210,12 +222,23 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		units = append(units, u)
 	}
 	stacks.noteRunningTemplates(t, units, evaluated)
+	return collected{units, result, evaluated, stacks, stackDirs, shared.declared, ignored}, nil
+}
+
+// Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
+func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
+	o.recorded = recordedUnits(t, o.Book)
+	c, err := collect(ctx, t, o, findings)
+	if err != nil {
+		return Units{}, err
+	}
+	units, result, stacks := c.units, c.result, c.stacks
 	o.recorded = withOversized(t, units, stacks, o)
 	noteMistakes(t, units, stacks, o)
-	result.Consumers = readConsumers(t, units, o, shared.declared, result.CopiesFrom)
-	stacks.keepUnread(t, evaluator, o, &result)
-	if ignored.err != nil {
-		return Units{}, ignored.err
+	result.Consumers = readConsumers(t, units, o, c.declared, result.CopiesFrom)
+	stacks.keepUnread(t, result.Evaluator, o, &result)
+	if c.ignored.err != nil {
+		return Units{}, c.ignored.err
 	}
 	units = slices.DeleteFunc(units, stacks.runsOnlyAsCopy) // the warnings about a template are those of its generated units
 	result.Deployed, result.Known = map[string]bool{}, map[string]bool{}
@@ -228,7 +251,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	maps.DeleteFunc(result.Unlocked, func(dir string, _ bool) bool { // a sparse checkout may only lack the stack's templates
 		return len(t.Absent) > 0 && stacks.incomplete[dir] && !o.wasUnlocked(dir)
 	})
-	result.Broken = findBroken(t, units, stacks, stackDirs, o)
+	result.Broken = findBroken(t, units, stacks, c.stackDirs, o)
 	warnOfUnserved(units, findings)
 	warnOfOtherRegistry(units, findings)
 	warnOfCopiedLinks(t, findings)

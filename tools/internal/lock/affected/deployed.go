@@ -1,0 +1,208 @@
+package affected
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/config/fileref"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/statelink"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// deployed is a root module or a unit, with all that its plan may read.
+type deployed struct {
+	name    string // relative to the workspace
+	program string
+	stack   string
+	targets []string
+	statelink.Root
+
+	modules []string // the directories whose files it loads or copies, with its own
+	copied  []string // those of them that Terragrunt copies with all their subdirectories
+	paths   []fileref.Path
+	unknown []string // the extension or "" of each file whose directory cannot be computed
+	reads   terragrunt.Reads
+
+	providers, calls []string // the sources of its providers and of its remote modules, as far as they are known
+	dependencies     []terragrunt.Dependency
+
+	isOpaque bool  // it may load any configuration, as with a computed source or a syntax error
+	err      error // why it is broken
+}
+
+// readDeployed sets w.deployed and w.owners.
+func (w *workspace) readDeployed(ctx context.Context) error {
+	w.owners = newOwners(w)
+	w.optional = w.readOptionalValues()
+	units, isTemplate, err := tgunits.Deployments(ctx, w.Tree, w.Units, w.inputsOfShell)
+	if err != nil {
+		return err
+	}
+	isSource := map[string]bool{}
+	for _, u := range units {
+		w.deployed, isSource[filepath.ToSlash(u.Source)] = append(w.deployed, w.ofUnit(u)), true
+	}
+	dirs := xslices.Filter(w.Tree.Configured, func(d *buildtree.Directory) bool {
+		return !d.HasTerragruntFile() && !isTemplate[d.Path]
+	})
+	jobs := xslices.Map(dirs, func(d *buildtree.Directory) config.Job {
+		return config.Job{Dir: w.Tree.Abs(d.Path), Options: config.Options{
+			Tool: w.Tree.Tool, Base: w.Tree.Top, Install: config.InstallNothing, SkipsOverride: w.Tree.SkipsOverride,
+			Inputs: w.inputsOfModule(d.Path), Paths: true, Reach: true,
+		}}
+	})
+	isLinked := w.Tree.LinkedConfiguration()
+	for i, read := range config.ReadAll(jobs) {
+		dir, d := dirs[i], w.ofModule(ctx, dirs[i], read)
+		hasOwnFile := slices.ContainsFunc(dir.Configuration, func(name string) bool { return !isLinked[path.Join(dir.Path, name)] })
+		isFragment := !hasOwnFile && !read.Reach.HasResources
+		isDeclared := len(d.targets) > 0 || dir.IsDeployed(&config.Directory{})
+		if hasBackend := read.HasBackend || d.State.Type != tfcli.Local; isDeclared || hasBackend && !isFragment && !isSource[w.path(d.name)] {
+			w.deployed = append(w.deployed, d)
+		}
+	}
+	slices.SortFunc(w.deployed, func(a, b *deployed) int { return strings.Compare(a.name, b.name) })
+	w.owners.noteDeployed(w)
+	return nil
+}
+
+// targetsOf returns the root targets of a module. For those in a macro, it has the label of the module.
+func (w *workspace) targetsOf(dir string) []string {
+	if t := w.Targets[dir]; t.HasUnseenRoots {
+		return slices.Concat(t.Roots, t.Modules)
+	}
+	return w.Targets[dir].Roots
+}
+
+func (w *workspace) newDeployed(name, program string) *deployed {
+	d := &deployed{name: name, program: program, targets: w.targetsOf(name), modules: []string{w.path(name)}}
+	environ := process.Env{"TF_CLOUD_ORGANIZATION=" + stateaddr.ShellOrganization}
+	d.Root = statelink.Root{Label: name, Context: stateaddr.Context{Dir: w.Tree.Abs(name), Checkout: w.Tree.Top, Environ: environ}}
+	for _, file := range tfcli.FlagFiles(w.Environ.Get) {
+		d.reads.Files = append(d.reads.Files, fsutil.RealPath(fsutil.Absolute(w.Tree.Abs(name), file)), fsutil.Absolute(w.Tree.Abs(name), file))
+	}
+	return d
+}
+
+func (w *workspace) ofModule(ctx context.Context, dir *buildtree.Directory, read *config.Directory) *deployed {
+	d := w.newDeployed(dir.Path, string(w.Tree.Tool))
+	d.addConfiguration(read)
+	for _, values := range w.optionalFor(dir.Path) {
+		for _, name := range values.upward {
+			d.reads.Mentioned = append(d.reads.Mentioned, w.path(path.Join(dir.Path, name)))
+		}
+	}
+	backend := cmp.Or(read.Reach.Backend, &config.Backend{Type: tfcli.Local})
+	d.State = stateaddr.Locate(backend.Type, backend.Settings, d.Context)
+	if len(read.Errors) == 0 {
+		return d
+	}
+	d.err, d.isOpaque = errors.New(read.Errors[0]), true
+	for _, name := range dir.Configuration { // the error may hide its backend
+		file := w.path(path.Join(dir.Path, name))
+		kind := config.BackendInText(changeset.ReadText(file))
+		if kind == "" && w.changes != nil {
+			kind = config.BackendInText(w.changes.OldText(ctx, file))
+		}
+		if kind != "" && !read.HasBackend {
+			d.State = stateaddr.State{Type: kind}
+		}
+	}
+	return d
+}
+
+func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
+	d := w.newDeployed(u.Dir, fact.Terragrunt)
+	d.stack, d.dependencies, d.err, d.isOpaque = u.Stack, u.Dependencies, u.Err, u.Err != nil || u.HasUnknownConfiguration
+	d.copied = xslices.Map(u.Copied, filepath.ToSlash)
+	d.modules = append(d.modules, d.copied...)
+	d.reads.Add(u.Reads)
+	if u.Source != "" {
+		d.modules, d.Context.Dir = append(d.modules, filepath.ToSlash(u.Source)), u.Source
+	}
+	if u.Remote != "" {
+		d.calls = append(d.calls, u.Remote)
+	}
+	for _, name := range u.Upward {
+		d.reads.Mentioned = append(d.reads.Mentioned, filepath.Join(w.Tree.Abs(u.Dir), name), filepath.Join(d.Context.Dir, name))
+	}
+	for _, dependency := range u.Dependencies { // the plan fails once that unit is deleted
+		d.reads.Files = append(d.reads.Files, dependency.Text)
+	}
+	backend := u.Backend
+	if u.Read != nil && u.Read.Reach != nil {
+		d.addConfiguration(u.Read)
+		d.addOwnPaths(w)
+		backend = cmp.Or(backend, u.Read.Reach.Backend)
+	}
+	if u.Read != nil && len(u.Read.Errors) > 0 && !u.IsPartial { // beside a remote source, a call may lead into the package
+		d.err, d.isOpaque = cmp.Or(d.err, errors.New(u.Read.Errors[0])), true
+	}
+	d.localize(backend, u.Checkout)
+	if backend == nil && !u.IsPartial && !d.isOpaque {
+		d.State = stateaddr.Locate(tfcli.Local, nil, stateaddr.Context{Dir: w.Tree.Abs(u.Dir), Checkout: w.Tree.Top})
+	}
+	return d
+}
+
+// addConfiguration adds what the Terraform files of a directory and of its local modules say.
+func (d *deployed) addConfiguration(read *config.Directory) {
+	reach := read.Reach
+	d.modules = append(d.modules, xslices.Map(reach.Modules, filepath.ToSlash)...)
+	d.paths, d.unknown, d.References = reach.Paths, reach.Unknown, reach.References
+	d.reads.Mentioned = append(d.reads.Mentioned, reach.Mentioned...)
+	for _, a := range slices.SortedFunc(maps.Keys(read.Constraints), provider.Address.Compare) {
+		d.providers = append(d.providers, a.String())
+	}
+	for _, call := range read.Unknown { // which are all remote calls, because no package was read
+		d.calls = append(d.calls, call.Source)
+		d.isOpaque = d.isOpaque || call.Source == ""
+	}
+}
+
+// addOwnPaths repeats the paths of a unit's source for its own directories. Terragrunt merges them, so file("motd.md") may mean either.
+func (d *deployed) addOwnPaths(w *workspace) {
+	source := w.relative(d.Context.Dir)
+	for _, p := range slices.Clone(d.paths) {
+		if name, isInSource := buildtree.Below(source, p.Name); isInSource && source != d.name {
+			for _, dir := range d.copied {
+				p.Name = path.Join(w.relative(dir), name)
+				d.paths = append(d.paths, p)
+			}
+		}
+	}
+}
+
+// localize sets the state of a unit, and replaces Terragrunt's placeholders in its references. backend may be nil.
+func (d *deployed) localize(backend *config.Backend, checkout string) {
+	localized := func(values map[string]cty.Value) map[string]cty.Value {
+		return terragrunt.Localize(cty.ObjectVal(values), checkout).AsValueMap()
+	}
+	for i, r := range d.References {
+		d.References[i].Arguments = localized(r.Arguments)
+	}
+	if backend != nil && backend.Settings != nil {
+		d.State = stateaddr.Locate(backend.Type, localized(backend.Settings), d.Context)
+	} else if backend != nil {
+		d.State.Type = backend.Type
+	}
+}

@@ -1,0 +1,138 @@
+package affected
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/statelink"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// graph has the dependencies between deployed directories, by their names.
+type graph struct {
+	links   []statelink.Link    // a reader follows its upstream
+	readers map[string][]string // those whose plan may change with a directory, or with a group
+	doubts  map[string][]string // warnings, by the directory whose dependency is unknown
+}
+
+// groupPrefix begins the name of a group: a node that all its members lead to. With an edge for each pair of a member and a reader, the
+// graph would be quadratic. No directory has such a name.
+const groupPrefix = "\x00"
+
+func newGraph(top string, all []*deployed) graph {
+	g := graph{readers: map[string][]string{}, doubts: map[string][]string{}}
+	g.addStates(all)
+	names := xslices.Map(all, func(d *deployed) string { return d.name })
+	isDeployed := xslices.Set(names)
+	units := statelink.Group{Name: "units"}
+	for _, d := range all {
+		if d.program == fact.Terragrunt {
+			units.Labels = append(units.Labels, d.name)
+		}
+	}
+	for _, d := range all {
+		for _, dependency := range d.dependencies {
+			if dependency.Unknown.IsSet() {
+				g.doubts[d.name] = append(g.doubts[d.name], fmt.Sprintf("%s:%d: the path of a dependency cannot be computed",
+					fsutil.Relative(top, dependency.File), dependency.Line))
+				g.addGroup(d.name, units)
+				continue
+			}
+			for _, upstream := range unitsAt(fsutil.Relative(top, fsutil.RealPath(dependency.Text)), isDeployed, names) {
+				g.add(statelink.Link{Reader: d.name, Upstream: upstream}, dependency.ReadsOutputs)
+			}
+		}
+	}
+	return g
+}
+
+// unitsAt returns the units that the path of a dependency means: a directory, its file, or a stack. all is sorted.
+func unitsAt(name string, isDeployed map[string]bool, all []string) []string {
+	if strings.HasSuffix(name, ".hcl") || strings.HasSuffix(name, ".hcl.json") {
+		name = path.Dir(name)
+	}
+	if isDeployed[name] {
+		return []string{name}
+	}
+	return changeset.Below(all, name)
+}
+
+// addStates adds the links of terraform_remote_state and tfe_outputs.
+func (g *graph) addStates(all []*deployed) {
+	roots := xslices.Map(all, func(d *deployed) statelink.Root { return d.Root })
+	links, unresolved := statelink.Resolve(roots)
+	for _, l := range links {
+		g.add(l, true)
+	}
+	candidates, contexts := statelink.NewCandidates(roots), map[string]stateaddr.Context{}
+	for _, r := range roots {
+		contexts[r.Label] = r.Context
+	}
+	for _, u := range unresolved {
+		namesakes, groups := candidates.Of(u.Reference, contexts[u.Reader])
+		for _, upstream := range namesakes {
+			g.add(statelink.Link{Reader: u.Reader, Upstream: upstream}, true)
+		}
+		isInDoubt := false
+		for _, group := range groups {
+			g.addGroup(u.Reader, group)
+			isInDoubt = isInDoubt || len(group.Labels) > 1 || len(group.Labels) == 1 && group.Labels[0] != u.Reader
+		}
+		if isInDoubt && len(namesakes) == 0 {
+			g.doubts[u.Reader] = append(g.doubts[u.Reader], fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why))
+		}
+	}
+}
+
+func (g *graph) add(l statelink.Link, readsOutputs bool) {
+	if l.Reader == l.Upstream {
+		return
+	}
+	g.links = append(g.links, l)
+	if readsOutputs {
+		g.readers[l.Upstream] = append(g.readers[l.Upstream], l.Reader)
+	}
+}
+
+// addGroup notes that a directory may read the state of any member of a group. That selects it, but gives it no place in the order.
+func (g *graph) addGroup(reader string, group statelink.Group) {
+	name := groupPrefix + group.Name
+	if len(g.readers[name]) == 0 {
+		for _, member := range group.Labels {
+			g.readers[member] = append(g.readers[member], name)
+		}
+	}
+	g.readers[name] = append(g.readers[name], reader)
+}
+
+// withReaders completes some reasons with the directories that read a selected state, transitively.
+func (g graph) withReaders(reasons map[string]string, all []*deployed) map[string]string {
+	var queue []string
+	for _, d := range all {
+		if reasons[d.name] != "" {
+			queue = append(queue, d.name)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		upstream := queue[0]
+		for _, reader := range g.readers[upstream] {
+			switch {
+			case reasons[reader] != "":
+				continue
+			case strings.HasPrefix(reader, groupPrefix):
+				reasons[reader] = "it may read the state of " + upstream
+			case strings.HasPrefix(upstream, groupPrefix):
+				reasons[reader] = reasons[upstream]
+			default:
+				reasons[reader] = "it reads the state of " + upstream
+			}
+			queue = append(queue, reader)
+		}
+	}
+	return reasons
+}

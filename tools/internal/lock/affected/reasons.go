@@ -1,0 +1,106 @@
+package affected
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// reasons returns why each directory is selected, without regard to the states that it reads.
+func (w *workspace) reasons() map[string]string {
+	f, reasons := newFiles(w), map[string]string{}
+	anyInput, versionFiles := xslices.Find(w.changes.Changed, f.isInput), w.versionFiles(f)
+	for _, d := range w.deployed {
+		reason := cmp.Or(w.changes.Describe(f.of(d)), w.versionsReason(d), w.changes.Describe(above(versionFiles, w.path(d.name))))
+		if doubt := cmp.Or(w.changes.Describe(anyInput), w.changes.OfAnyPackage()); reason == "" && d.isOpaque && doubt != "" {
+			reason = doubt + ", and this configuration cannot be evaluated"
+		}
+		reasons[d.name] = reason
+	}
+	all := cmp.Or(w.changes.All, w.changes.Terragrunt)
+	if file := xslices.Find(w.changes.Changed, f.isUnclaimed); file != "" { // only now are all claims known
+		all = cmp.Or(all, w.changes.Describe(file)+", and no directory is known to read it")
+	}
+	for name, reason := range reasons {
+		reasons[name] = cmp.Or(reason, all)
+	}
+	return reasons
+}
+
+// isUnclaimed reports whether a changed file may concern any directory, as a -var-file of a script does. An untracked file is more likely
+// what a sign-in step or a cache has left.
+func (f *files) isUnclaimed(file string) bool {
+	if f.isClaimed[file] || !f.isInput(file) || f.changes.IsUntracked[file] {
+		return false
+	}
+	name := f.relative(file)
+	return !slices.ContainsFunc(f.Ignore, func(pattern string) bool {
+		return doublestar.MatchUnvalidated(pattern, name) || doublestar.MatchUnvalidated(pattern+"/**", name)
+	})
+}
+
+// versionFiles returns and claims the changed files that choose a version of Terraform, by the directory that they apply to.
+func (w *workspace) versionFiles(f *files) map[string]string {
+	byDir := map[string]string{}
+	for _, file := range w.changes.Changed {
+		if dir, isVersionFile := toolfile.DirOf(fsutil.Relative(w.changes.Top, file)); isVersionFile {
+			byDir[path.Join(w.changes.Top, dir)], f.isClaimed[file] = file, true
+		}
+	}
+	for _, link := range w.changes.Links {
+		if dir, isVersionFile := toolfile.DirOf(fsutil.Relative(w.changes.Top, link)); isVersionFile {
+			dir = path.Join(w.changes.Top, dir)
+			byDir[dir] = cmp.Or(byDir[dir], f.find(query{name: link, isExact: true}))
+		}
+	}
+	return byDir
+}
+
+// above returns the value of a directory, or of the nearest one above it that has a value.
+func above(byDir map[string]string, dir string) string {
+	value := byDir[dir]
+	for parent := range parents(dir) {
+		value = cmp.Or(value, byDir[parent])
+	}
+	return value
+}
+
+// deleted returns the directories that were deployed at the revision, and no longer are. Their states may still have resources.
+func (w *workspace) deleted(ctx context.Context) (dirs []string) {
+	hasBackend := func(dir string) bool {
+		return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
+			return filekind.IsUnitFile(name) || definesDirectory(name) && config.BackendInText(changeset.ReadText(path.Join(dir, name))) != ""
+		})
+	}
+	for _, file := range changeset.Below(w.changes.Changed, w.top) {
+		dir, name := path.Dir(file), path.Base(file)
+		if !definesDirectory(name) || w.owners.isDeployed[dir] || w.changes.Status[file] == git.Added {
+			continue
+		}
+		wasUnit := w.changes.Status[file] == git.Deleted && !filekind.IsConfiguration(name, provider.OpenTofu) && !w.owners.hasDeployedBelow[dir]
+		if wasUnit || config.BackendInText(w.changes.OldText(ctx, file)) != "" && !hasBackend(dir) {
+			dirs = append(dirs, w.relative(dir))
+		}
+	}
+	for dir, change := range w.changes.RecordChanges() {
+		wasGenerated := change.Old != nil && change.Old.Role == tfversions.GeneratedUnit && len(current(change.Old)) > 0
+		if wasGenerated && !w.owners.isDeployed[dir] {
+			dirs = append(dirs, w.relative(dir))
+		}
+	}
+	return buildtree.Sorted(dirs)
+}

@@ -1,0 +1,75 @@
+package affected
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/hclfile"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// optionalValues is what some variable files say that Terraform does not load by itself. A script may pass any of them with -var-file.
+type optionalValues struct {
+	isSet  map[string]bool // by the name of a variable
+	upward []string        // the paths in them, which start from the root module
+}
+
+// readOptionalValues returns them by the nearest directory with a configuration above the files, or else by "".
+func (w *workspace) readOptionalValues() map[string]optionalValues {
+	all := map[string]optionalValues{}
+	for _, d := range w.Tree.All {
+		for _, name := range d.Files {
+			isValues := strings.HasSuffix(name, ".tfvars") || strings.HasSuffix(name, ".tfvars.json")
+			if isLoaded := filekind.IsAutoLoaded(name) && w.owners.isConfigured[w.path(d.Path)]; !isValues || isLoaded {
+				continue
+			}
+			file := w.path(path.Join(d.Path, name))
+			owner := w.owners.nearest(file)
+			v := all[owner]
+			if v.isSet == nil {
+				v.isSet = map[string]bool{}
+			}
+			for variable := range hclfile.ReadValues(file) {
+				v.isSet[variable] = true
+			}
+			v.upward = xslices.AppendNew(v.upward, config.UpwardPaths(changeset.ReadText(file))...)
+			all[owner] = v
+		}
+	}
+	return all
+}
+
+// optionalFor returns those in and above a directory, and those that belong to none.
+func (w *workspace) optionalFor(name string) []optionalValues {
+	dirs := slices.AppendSeq([]string{w.path(name), ""}, parents(w.path(name)))
+	return xslices.Map(dirs, func(dir string) optionalValues { return w.optional[dir] })
+}
+
+// inputsOfModule returns the values of a root module's variables. One that a script may set is unknown, so its default hides no file.
+func (w *workspace) inputsOfModule(name string) config.Inputs {
+	inputs, optional := w.inputsOfShell(name), w.optionalFor(name)
+	inputs.IsUncertain = func(variable string) bool {
+		return slices.ContainsFunc(optional, func(v optionalValues) bool { return v.isSet[variable] })
+	}
+	return inputs
+}
+
+// inputsOfShell returns what TF_VAR_* and TF_CLI_ARGS* give to the variables of a directory.
+func (w *workspace) inputsOfShell(name string) config.Inputs {
+	inputs := config.Inputs{Environ: w.Environ}
+	line, _ := tfcli.Parse([]string{"plan"}, w.Environ.Get) // the plan reports the error
+	for _, flag := range line.Only("var", "var-file") {
+		if flag.Name == "var" {
+			inputs.Arguments = append(inputs.Arguments, config.Argument{Assignment: flag.Value})
+		} else {
+			inputs.Arguments = append(inputs.Arguments, config.Argument{File: fsutil.Absolute(w.Tree.Abs(name), flag.Value)})
+		}
+	}
+	return inputs
+}
