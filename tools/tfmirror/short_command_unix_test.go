@@ -16,22 +16,23 @@ import (
 	"rules_tf_mirror/tools/internal/serve/start/evaluation/evaluationtest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
 // codeResumed is the exit code of a clone's script, which prints its arguments after a refusal.
 const codeResumed = 77
 
-// cloneBazel logs its command. It is busy while ~/busy exists. A build moves ~/download into the cache, or into the output base.
+// cloneBazel logs its command. It is busy while ~/busy exists. A build moves ~/download into the output base, and copies it to $CACHE.
 const cloneBazel = `#!/bin/sh
-[ "$1" != --noblock_for_lock ] || { [ ! -e ~/busy ] || exit 9; exit 0; }
+[ "$1" != --noblock_for_lock ] || { [ ! -e ~/busy ] || exit 9; echo ~/base; exit 0; }
 echo "$1" >>~/commands
 [ "$1" != fetch ] || exit 0
 [ "$1" != info ] || { echo "Using Bazel (corp)"; echo ~/base; exit 0; }
 for word; do case $word in @@*) name=${word#@@}; name=${name%%//*} ;; esac; done
 sum=$(basename ~/download/*)
 [ -e ~/download/$sum ] || exit 0
-if [ -n "$CACHE" ]; then mv ~/download/$sum/file "$CACHE/content_addressable/sha256/$sum/"; exit; fi
+if [ -n "$CACHE" ]; then cp ~/download/$sum/file "$CACHE/content_addressable/sha256/$sum/"; fi
 mkdir -p ~/base/external && mv ~/download/$sum ~/base/external/$name && cd ~/base/external/$name && mv file package.zip &&
   echo "{\"sha256\": \"$sum\"}" >package.json
 `
@@ -223,6 +224,12 @@ func TestBazelDownloadsWhatTheCacheLacks(t *testing.T) {
 			c.expect("1.9.5 version", "terraform", "version")
 			c.expect("1.9.5 version", "terraform", "version")
 			c.expectBazel(each.commands)
+			copies, _ := filepath.Glob(c.home + "/base/external/*/package.zip")
+			inCache, _ := os.Stat(archive)
+			inRepository, err := os.Stat(strings.Join(copies, ""))
+			if c.Must(err); os.SameFile(inCache, inRepository) != each.hasCache {
+				t.Errorf("want that %s and %s are one file: %t", archive, copies, each.hasCache)
+			}
 		})
 	}
 }
@@ -248,6 +255,21 @@ func TestLastResultStaysUntilItsProgramsAreReplaced(t *testing.T) {
 	c.expect("1.9.5 version", "terraform", "version")
 	c.env = append(c.env, "COMP_LINE=tflint")
 	c.expect("0.63.0 x", "tflint", "x")
+}
+
+// A limit of zero bytes lets no file be written, but directories can still be made, as on some full disks.
+func TestStateIsReadableOnAFullDiskAfterAPull(t *testing.T) {
+	c := newClone(t)
+	c.expect("1.9.5 version", "terraform", "version")
+	c.Append("providers.json", "")
+	limited := c.home + "/limited"
+	testtools.WriteScript(t, limited, "#!/bin/sh\nulimit -f 0; exec "+shell.Word(testtools.Helper(t))+` "$@"`)
+	for _, command := range []string{"output", "state pull", "fmt"} {
+		if out, _ := c.start(0, limited, shortcommand.Kept, strings.Fields("terraform "+command)...); out != "1.9.5 "+command+"\n" {
+			t.Errorf("%s: got %q", command, out)
+		}
+	}
+	c.start(codeNotRun, limited, shortcommand.Kept, "terraform", "apply")
 }
 
 func TestEditorsDoNotWaitForADownload(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/serve/start"
 	"rules_tf_mirror/tools/internal/serve/start/evaluation"
+	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
@@ -122,6 +123,9 @@ func (env *environment) becomeLockedProgram(ctx context.Context, c start.Command
 		return fail(codeNotRun, err)
 	}
 	mirror, err := env.openMirror(ctx, settings, withMirrorFlags{}, nil)
+	if fsutil.IsDisk(err) && c.NeedsNoWrapper(settings) {
+		mirror, err = openOnFullDisk(ctx, settings)
+	}
 	if err != nil {
 		return fail(codeNotRun, err)
 	}
@@ -135,6 +139,15 @@ func (env *environment) becomeLockedProgram(ctx context.Context, c start.Command
 	}
 	env.args = append([]string{program}, c.Command[1:]...)
 	return env.runWrapper(ctx, program, mirror.Settings())
+}
+
+func openOnFullDisk(ctx context.Context, settings wrapper.Settings) (m openedMirror, err error) {
+	if m.Mirror, err = withmirror.OpenWithoutWriting(settings); err != nil {
+		return m, err
+	}
+	m.environ = os.Environ()
+	m.variables, err = m.Variables(ctx, m.environ)
+	return m, err
 }
 
 // runShortWithMirror takes the arguments of the target with_mirror.

@@ -34,7 +34,7 @@ func CannotInstall(err error) error {
 
 // EmptyDir returns a public directory without entries.
 func EmptyDir() (string, error) {
-	dir, err := binDir("empty")
+	dir, err := binDir(PublicDir, "empty")
 	if err != nil {
 		return "", err
 	}
@@ -42,8 +42,8 @@ func EmptyDir() (string, error) {
 }
 
 // binDir returns a public directory that is not a link, so that removeOthers cannot reach the user's files.
-func binDir(name string) (string, error) {
-	parent, err := PublicDir("bin")
+func binDir(public func(name string) (string, error), name string) (string, error) {
+	parent, err := public("bin")
 	if err != nil {
 		return "", err
 	}
@@ -51,7 +51,7 @@ func binDir(name string) (string, error) {
 	if info, err := os.Lstat(dir); err == nil && !info.IsDir() {
 		_ = os.Remove(dir) // a parallel run may have been first
 	}
-	if dir, err = PublicDir(filepath.Join("bin", name)); err != nil {
+	if dir, err = public(filepath.Join("bin", name)); err != nil {
 		return "", err
 	}
 	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
@@ -88,6 +88,10 @@ func writableDir(name string, create func(root, name string) (string, error)) (s
 			return dir, nil
 		}
 	}
+	return temporaryDir(name, create)
+}
+
+func temporaryDir(name string, create func(root, name string) (string, error)) (string, error) {
 	root, err := filepath.Abs(filepath.Join(os.TempDir(), fmt.Sprint("rules_tf_mirror-", os.Getuid())))
 	if err != nil {
 		return "", err

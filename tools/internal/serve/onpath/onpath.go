@@ -47,6 +47,16 @@ var findHelper = sync.OnceValues(func() (string, error) {
 // Install returns the path of the program. Its directory has no other executable, and is named after its content, so it never
 // changes under a command or a shell that uses it.
 func (p Program) Install() (string, error) {
+	path, err := p.installBelow(PublicDir)
+	if fsutil.IsDisk(err) { // a full disk may still take a directory, but no file
+		if path, err := p.installBelow(func(name string) (string, error) { return temporaryDir(name, publicDir) }); err == nil {
+			return path, nil
+		}
+	}
+	return path, err
+}
+
+func (p Program) installBelow(public func(name string) (string, error)) (string, error) {
 	helper, err := Helper()
 	if err != nil {
 		return "", err
@@ -57,7 +67,7 @@ func (p Program) Install() (string, error) {
 	}
 	shell := interpreter()
 	starter := cmp.Or(shell, digest.Stat(helper)) // without a script, the file may be a copy of the helper
-	dir, err := binDir(digest.Of(p.Name, sha256.Sum256(text), p.Needs, p.Advice, helper, starter)[:16])
+	dir, err := binDir(public, digest.Of(p.Name, sha256.Sum256(text), p.Needs, p.Advice, helper, starter)[:16])
 	if err != nil {
 		return "", err
 	}

@@ -137,6 +137,11 @@ func (c Command) useLastResult(ctx context.Context) (s wrapper.Settings, isUsed 
 	return s, true
 }
 
+// NeedsNoWrapper reports whether a command only formats files or reads a state, so that no child has to find the tool on PATH.
+func (c Command) NeedsNoWrapper(s wrapper.Settings) bool {
+	return c.Command[0] == string(s.Tool) && (c.isFormat() || withmirror.IsUrgent(s, c.Command, os.Environ()))
+}
+
 func (Command) isCompletion() bool { return os.Getenv("COMP_LINE") != "" }
 
 // isFormat accepts the commands that format files. Terragrunt's plain fmt may run init.

@@ -17,6 +17,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// withoutWaiting are the startup options of a command that fails while another one has the server.
+var withoutWaiting = []string{"--noblock_for_lock"}
+
 // build fetches the repositories of some labels, and returns Bazel's output.
 func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Printer) (string, error) {
 	return f.run(ctx, "build", slices.Concat([]string{"--nobuild"}, f.BuildFlags, labels), out)
@@ -74,11 +77,11 @@ func (f *Fetcher) external() string {
 }
 
 // findExternal asks Bazel for that directory, unless it is known. It reports whether that has told anything new.
-func (f *Fetcher) findExternal(ctx context.Context) bool {
+func (f *Fetcher) findExternal(ctx context.Context, startup []string) bool {
 	if f.external() != "" {
 		return false
 	}
-	output, err := f.command(ctx, nil, "info", "output_base").Output()
+	output, err := f.command(ctx, startup, "info", "output_base").Output()
 	lines := strings.Split(strings.TrimSpace(string(output)), "\n") // a script around Bazel may print its own lines first
 	if err == nil {
 		foundExternal.Store(f.Workspace, filepath.Join(lines[len(lines)-1], "external"))
@@ -92,7 +95,7 @@ func (f *Fetcher) IsBusy(ctx context.Context) bool {
 		return false
 	}
 	const lockIsHeld = 9
-	cmd := f.command(ctx, []string{"--noblock_for_lock"}, "version")
+	cmd := f.command(ctx, withoutWaiting, "version")
 	return cmd.Run() != nil && cmd.ProcessState.ExitCode() == lockIsHeld
 }
 

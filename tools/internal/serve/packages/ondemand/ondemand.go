@@ -136,6 +136,7 @@ type repository struct {
 	// These are set only then.
 	archive  func() (file, sha256 string) // both are empty until the repository has it
 	isStored func() bool                  // the store can do without the repository
+	share    func(context.Context)        // makes the repository's archive the same file as the cache's; nil for a module
 }
 
 func isCurrent(r repository) bool { return r.isCurrent() }
@@ -269,9 +270,10 @@ func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.
 	out.Print(printer.Note, "fetching %s", printable.Few(namesOf(missing)))
 	output, err := f.build(ctx, labels, out)
 	failed := slices.DeleteFunc(slices.Clone(missing), isCurrent)
-	if len(failed) > 0 && f.findExternal(ctx) { // the archives have not arrived in a cache that we know
+	if len(failed) > 0 && f.findExternal(ctx, nil) { // the archives have not arrived in a cache that we know
 		failed = slices.DeleteFunc(failed, isCurrent)
 	}
+	f.share(ctx, missing)
 	if len(failed) == 0 || ctx.Err() != nil {
 		return result{failed, ctx.Err}
 	}

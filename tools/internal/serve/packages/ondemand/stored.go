@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
@@ -84,8 +85,11 @@ func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Pr
 		}
 	}
 	err := s.fillFromRepositories(needed, fill)
-	if len(earlier) > 0 && s.Bazel.refetch(ctx, earlier, out) == nil && lacksArchive(err) {
-		err = s.fillFromRepositories(needed, fill)
+	if len(earlier) > 0 && s.Bazel.refetch(ctx, earlier, out) == nil {
+		s.Bazel.share(ctx, earlier)
+		if lacksArchive(err) {
+			err = s.fillFromRepositories(needed, fill)
+		}
 	}
 	if lacksArchive(err) { // the store's own advice is for a bundle
 		return fmt.Errorf("%w.\nTo download it again, run: bazel fetch --force %s", errors.Unwrap(err), hub.Label("bundle"))
@@ -130,7 +134,23 @@ func (s Stored) ofZip(title, name, sha256 string, isStored func() bool) reposito
 		}
 		return "", ""
 	}
+	r.share = func(ctx context.Context) {
+		if file, _ := r.archive(); file != "" {
+			s.Store.Archives.Share(ctx, file, sha256)
+		}
+	}
 	return r.unless(isStored)
+}
+
+// share keeps a download from taking its space twice: Bazel leaves one copy in the repository, and another in its cache.
+func (f *Fetcher) share(ctx context.Context, fetched []repository) {
+	fetched = slices.DeleteFunc(slices.Clone(fetched), func(r repository) bool { return r.share == nil })
+	if len(fetched) > 0 {
+		f.findExternal(ctx, withoutWaiting) // a second copy is better than a wait for another build
+	}
+	for _, r := range fetched {
+		r.share(ctx)
+	}
 }
 
 func (s Stored) ofModule(ctx context.Context, m stage.RemoteModule) repository {

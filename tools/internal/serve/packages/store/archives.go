@@ -14,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
@@ -59,6 +60,20 @@ func (a Archives) Touch(checksums ...string) {
 	now := time.Now()
 	for _, archive := range a.find(slices.DeleteFunc(slices.Clone(checksums), func(sum string) bool { return !provider.IsSHA256(sum) })) {
 		_ = os.Chtimes(archive.path, now, now) // the cache may be read-only
+	}
+}
+
+// Share replaces a file with a hard link to an intact archive that has its checksum, if one is on its file system. Unlike a symbolic link,
+// that keeps working after the cache is pruned.
+func (a Archives) Share(ctx context.Context, file, sha256 string) {
+	link := file + ".link"
+	defer os.Remove(link)
+	for _, archive := range a.find([]string{sha256}) {
+		if os.Link(archive.path, link) == nil && fsutil.IsRegular(link) && verify(ctx, io.Discard, link, sha256) == nil {
+			_ = os.Rename(link, file) // the copy serves as well
+			return
+		}
+		_ = os.Remove(link)
 	}
 }
 
