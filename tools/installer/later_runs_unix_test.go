@@ -31,7 +31,7 @@ func (f *fixture) expectSwitched(former, locked string) {
 	f.equal("names "+locked, true, strings.Contains(run(), " "+locked+" "))
 	f.equal("inside with_mirror", run(), run(shortcommand.WorkspaceVariable+"="+f.dir))
 	f.equal("after the Tab key", "", run("COMP_LINE="+former))
-	f.equal("commands", []string{"terraform", "tflock", "tofu", "with_mirror"}, f.shortCommands())
+	f.equal("commands", []string{"terraform", "terragrunt", "tflock", "tofu", "with_mirror"}, f.shortCommands())
 
 	working := shortCommand(locked)
 	f.equal("the script of "+locked, string(working.content), f.files()[working.name])
@@ -47,29 +47,30 @@ func TestSwitchOfToolLeavesAFailingScript(t *testing.T) {
 
 	f.must(os.Remove(f.scriptOf("tofu")))
 	f.install()
-	f.equal("commands after a deletion", []string{"terraform", "tflock", "with_mirror"}, f.shortCommands())
+	f.equal("commands after a deletion", []string{"terraform", "terragrunt", "tflock", "with_mirror"}, f.shortCommands())
 }
 
 func TestRepositoryOfOpenTofuGetsNoScriptForTerraform(t *testing.T) {
 	f := newFixture(t, nil)
 	f.install("--tofu")
-	f.equal("commands", []string{"tflock", "tofu", "with_mirror"}, f.shortCommands())
+	f.equal("commands", []string{"terragrunt", "tflock", "tofu", "with_mirror"}, f.shortCommands())
 }
 
 func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
 	generated := files{"live/.terragrunt-cache/a/main.tf": "", "live/.terragrunt-stack/a/terragrunt.hcl": ""}
-	for name, first := range map[string]files{
-		"the script comes with the unit": {"main.tf": ""},
-		"the script comes before it":     {"main.tf": "", ".terragrunt-version": "1.0.6\n"},
-	} {
+	for name, isEarlier := range map[string]bool{"a new installation": false, "an earlier one, without the script": true} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, first)
+			f := newFixture(t, files{"main.tf": ""})
 			f.install()
+			if isEarlier {
+				f.must(os.Remove(f.scriptOf("terragrunt")))
+				f.write(f.dir, files{".gitignore": ""})
+				f.install()
+			}
 			f.tracked()
 			f.must(exec.Command("git", "-C", f.dir, "add", "--all").Run())
 			f.write(f.dir, files{"live/terragrunt.stack.hcl": ""})
 			f.write(f.dir, generated)
-			f.install()
 			f.equal("commands", []string{"terraform", "terragrunt", "tflock", "with_mirror"}, f.shortCommands())
 			f.equal("Git takes generated files", false, slices.ContainsFunc(f.tracked(), func(name string) bool {
 				_, isGenerated := generated[name]
