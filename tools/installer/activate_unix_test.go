@@ -107,31 +107,49 @@ func (l laptop) recipe(file string) string {
 }
 
 // expectSameAsActivate checks a recipe, which a line loads from a file. The recipe must not run activate, which a branch can change.
-func (l laptop) expectSameAsActivate(file, load string) {
+func (l laptop) expectSameAsActivate(recipe, file, load string) {
 	const listLinks = `; IFS=:; for dir in $PATH; do case $dir in *structure*) cd "$dir"; pwd -P; for link in *; do readlink "$link"; done
 		esac; done`
 	want := l.run("bash", ". "+shortcommand.Activate+listLinks)
 	l.write(l.dir, files{shortcommand.Activate: "exit 1\n"})
 	for _, ending := range []string{"\n", "\r\n"} {
 		l.must(os.RemoveAll(l.home + "/.local"))
-		l.write(l.dir, files{file: strings.ReplaceAll(l.recipe(file), "\n", ending)})
+		l.write(l.dir, files{file: strings.ReplaceAll(l.recipe(recipe), "\n", ending)})
 		line := "cd -P live; " + load + "; cd .."
 		l.expectOnlyOurNames("bash", line)
 		l.equal("the links", want, l.run("bash", line+listLinks))
 	}
 }
 
+// expectFailureWithoutScripts checks a line that runs a command with a recipe.
+func (l laptop) expectFailureWithoutScripts(line string) {
+	l.must(os.RemoveAll(filepath.Join(l.dir, shortcommand.Dir)))
+	l.equal("without the scripts", "failed", l.run("bash", line+" terraform || echo failed"))
+}
+
 func TestRecommendedEnvrc(t *testing.T) {
 	direnv := shell.Word(testtools.Optional(t, "DIRENV"))
 	l := newLaptop(t)
-	l.expectSameAsActivate(".envrc", direnv+` allow; eval "$(`+direnv+` export bash)"`)
+	l.expectSameAsActivate(".envrc", ".envrc", direnv+` allow; eval "$(`+direnv+` export bash)"`)
+
+	l.write(l.dir, files{"live/prod/.envrc": l.recipe("live/prod/.envrc")})
+	inProd := "cd -P live/prod; " + direnv + " allow; " + direnv + " exec . "
+	l.equal("below another .envrc", "outer prod", l.run("bash", inProd+"sh -c 'terraform; echo $AWS_PROFILE'"))
+	l.expectFailureWithoutScripts(inProd)
+	l.expectFailureWithoutScripts("cd -P .; " + direnv + " exec .")
 }
 
 func TestRecommendedMiseFile(t *testing.T) {
+	t.Parallel()
 	mise := "MISE_OFFLINE=1 " + shell.Word(testtools.Optional(t, "MISE"))
-	l := newLaptop(t)
-	l.equal("the installed README has the recipe", true, strings.Contains(readmeText, l.recipe("mise.toml")))
-	l.expectSameAsActivate("mise.toml", mise+` trust; eval "$(`+mise+` hook-env --shell bash)"`)
+	for _, file := range []string{"mise.toml", ".config/mise.toml", ".mise/config.toml", ".config/mise/conf.d/tf.toml"} {
+		t.Run(file, func(t *testing.T) {
+			l := newLaptop(t)
+			l.equal("the installed README has the recipe", true, strings.Contains(readmeText, l.recipe("mise.toml")))
+			l.expectSameAsActivate("mise.toml", file, mise+` trust; eval "$(`+mise+` hook-env --shell bash)"`)
+			l.expectFailureWithoutScripts("cd -P live; " + mise + " exec --")
+		})
+	}
 }
 
 func TestActivatePassesShellcheck(t *testing.T) {
