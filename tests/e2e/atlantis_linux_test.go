@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -22,24 +23,46 @@ import (
 
 const atlantisPage = "integrations/atlantis.md"
 
-// asAtlantis returns the beginning of a script that sets $terraform, and runs the manual's env step for a project with a version.
-// Atlantis merges standard error into the variable's value.
-func asAtlantis(job *project, version, defaultVersion string) string {
+// asAtlantis returns the beginning of a script that sets $terraform, and runs the manual's env step for a project with a version, or
+// without one if that is empty. Atlantis merges standard error into the variable's value.
+func asAtlantis(job *project, version string) string {
 	terraform := filepath.Join(job.t.TempDir(), "terraform")
 	testtools.WriteScript(job.t, terraform, blockUnder(job.t, atlantisPage, "Prepare the server", "sh"))
-	command := snippets(job.t, blockUnder(job.t, atlantisPage, "Add the workflow", "yaml"), `(?s)command: \|\n(.*?) +- init`)[0]
+	command, defaultVersion := atlantisStep(job.t), atlantisDefault(job.t)
 	return job.exportClient() + fmt.Sprintf(`terraform='%s'
 		export ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s
 		"$terraform" version >&2
 		if "$terraform" init; then exit 1; fi
 		export WITH_MIRROR="$({ %s } 2>&1)"
-		`, terraform, version, defaultVersion, command)
+		`, terraform, cmp.Or(version, defaultVersion), "v"+defaultVersion, command)
+}
+
+func atlantisStep(t *testing.T) string {
+	return snippets(t, blockUnder(t, atlantisPage, "Add the workflow", "yaml"), `(?s)command: \|\n(.*?) +- init`)[0]
+}
+
+// atlantisDefault returns the server's default version, which the manual's script reports.
+func atlantisDefault(t *testing.T) string {
+	return snippets(t, blockUnder(t, atlantisPage, "Prepare the server", "sh"), `Terraform v([\d.]+)`)[0]
+}
+
+// If the server's default were the release that the manual uses, a project that specifies it would be upgraded with `version`.
+func TestAtlantisStepKeepsTheVersionOfAProject(t *testing.T) {
+	t.Parallel()
+	testtools.RequireCheckout(t)
+	for i, version := range []string{"1.16.7", atlantisDefault(t)} {
+		script := fmt.Sprintf("bazel() { echo \"$@\"; }; ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s\n%s",
+			version, atlantisDefault(t), atlantisStep(t))
+		if flags := run(t, t.TempDir(), nil, "bash", "-c", script); strings.Contains(flags, "//tf:version="+version) != (i == 0) {
+			t.Errorf("%s gets %s", version, flags)
+		}
+	}
 }
 
 // checkAtlantis runs the manual's scripts as Atlantis does, which merges standard error into a plan's JSON.
 func checkAtlantis(job *project) {
 	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
-	out := job.paste("live", asAtlantis(job, "1.15.5", "1.15.5")+`"$terraform" init -input=false -upgrade >&2
+	out := job.paste("live", asAtlantis(job, "")+`"$terraform" init -input=false -upgrade >&2
 		"$terraform" plan -input=false -out=default.tfplan >&2
 		TF_LOG=info "$terraform" show -json default.tfplan 2>&1`)
 	job.wantPlannedChanges(out, 1)
@@ -107,10 +130,8 @@ func startAtlantis(p *project, program string) *atlantis {
 	a.clone.newOutputBase("atlantis")
 	forge := a.serveGitea(p)
 
-	// With another default version, prod's required_version needs the link.
-	script := blockUnder(p.t, atlantisPage, "Prepare the server", "sh")
-	testtools.WriteScript(p.t, dir+"/terraform", strings.Replace(script, "1.16.7", "1.15.0", 1))
-	p.must(os.Symlink("terraform", dir+"/terraform1.15.5"))
+	testtools.WriteScript(p.t, dir+"/terraform", blockUnder(p.t, atlantisPage, "Prepare the server", "sh"))
+	p.must(os.Symlink("terraform", dir+"/terraform1.15.5")) // for prod's required_version
 	testtools.WriteScript(p.t, dir+"/bazel", "#!/bin/bash\n"+a.clone.prelude()+`client "$@"`)
 	// The policy check would need Conftest, so its first step joins the plan.
 	workflow := strings.Replace(blockUnder(p.t, atlantisPage, "Add the workflow", "yaml"), "- plan\n", "- plan\n        - show\n", 1)
@@ -120,7 +141,8 @@ func startAtlantis(p *project, program string) *atlantis {
 		"--gitea-base-url="+forge, "--gitea-user=atlantis", "--gitea-token=made-up", "--atlantis-url="+atlantisURL,
 		"--repo-allowlist=*", "--allow-commands=all", "--log-level=warn")
 	server.Dir = dir
-	server.Env = append(slices.Clone(ws.Env), "PATH="+dir+":"+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1", "ATLANTIS_DEFAULT_TF_VERSION=1.15.0")
+	server.Env = append(slices.Clone(ws.Env), "PATH="+dir+":"+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1",
+		"ATLANTIS_DEFAULT_TF_VERSION="+atlantisDefault(p.t))
 	server.Stderr = os.Stderr
 	p.must(server.Start())
 	p.t.Cleanup(func() { _ = server.Wait() }) // the context has killed it
