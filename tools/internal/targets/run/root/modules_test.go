@@ -9,11 +9,15 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/copies/modinstall"
 	"rules_tf_mirror/tools/internal/serve/copies/planmark"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
@@ -193,4 +197,36 @@ func TestBuildFileThatAModuleReads(t *testing.T) {
 	p.stops(fs.ErrNotExist, "plan")
 	p.write(".bazelignore", "live/.terraform\r\n")
 	p.want(0, "fn/BUILD", "plan")
+}
+
+// OpenTofu confines only the modules in its data directory, so its installer must never evaluate the sources in a root's remote modules.
+func TestTofuInstallsNoModuleForARoot(t *testing.T) {
+	spy := filepath.Join(t.TempDir(), "tofu")
+	testtools.WriteScript(t, spy, fmt.Sprintf("#!/bin/sh\necho \"$@\" >>\"$0.log\"\nexec %q \"$@\"\n", testtools.Tofu(t)))
+	p := newProject(t, provider.OpenTofu, spy)
+	files := map[string]string{"main.tf": `module "part" { source = "./part" }`, "part/main.tf": keyed(`"locked"`)}
+	p.write("live/main.tf", p.publish("m", files))
+	p.want(0, `"locked"`, "plan")
+	p.ok("init")
+	p.ok("get")
+	inits := 0
+	for line := range strings.Lines(fsutil.Load(spy + ".log")) {
+		args := strings.Fields(line)
+		if slices.Contains(args, "init") {
+			inits++
+		}
+		if slices.Contains(args, "get") || slices.Contains(args, "init") && !slices.Contains(args, "-get=false") {
+			t.Errorf("tofu may install modules: %s", line)
+		}
+	}
+	if inits < 2 {
+		t.Errorf("init has run %d times, want at least 2", inits)
+	}
+
+	files["main.tf"] = `module "part" { source = try(file("private.txt"), "./part") }`
+	p.write("live/main.tf", p.publish("m", files))
+	p.write("live/private.txt", p.mirror.Modules[0].Source)
+	if code, out, err := p.run("plan"); code == 0 && err == nil || p.downloads.Load() != 0 {
+		t.Errorf("a source has read a file of the root, with %d downloads: %v\n%s", p.downloads.Load(), err, out)
+	}
 }

@@ -107,6 +107,7 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 		result, err = runAdmitted(ctx, s, line, history{})
 	case line.WritesState():
 		result, err = runWriter(ctx, s, line)
+	case line.Command == "get" && s.ForbidsDownloads(): // the session has installed the modules
 	case line.ManagesWorkspaces():
 		result, err = manageWorkspaces(ctx, s)
 	default:

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan/heldlog"
@@ -154,7 +156,17 @@ func (s *Session) prepareInit(line tfcli.CommandLine) (tfcli.CommandLine, error)
 		return line, err
 	}
 	line = line.WithDefaults(plugins...).With(tfcli.Option("lockfile", "readonly"))
+	if s.ForbidsDownloads() {
+		line = line.With(tfcli.Option("get", "false"))
+	}
 	return s.init.Before(line, s.Line.Command == "init")
+}
+
+// ForbidsDownloads reports whether the tool's module installer must not run. OpenTofu keeps a remote module from reading other files
+// while it evaluates a source, but only if the module lies in the data directory. Ours do not, so a source could send any file away.
+func (s *Session) ForbidsDownloads() bool {
+	isRemote := func(m config.ModuleEntry) bool { return !config.IsLocal(m.Source) }
+	return s.Target.Tool == provider.OpenTofu && slices.ContainsFunc(s.Config.Records, isRemote)
 }
 
 // InitByHand runs the user's init, which may prompt. It follows Enter.
