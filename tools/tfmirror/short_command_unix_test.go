@@ -13,6 +13,8 @@ import (
 
 	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/serve/checkout/records/recordstest"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
 	"rules_tf_mirror/tools/internal/serve/start/evaluation/evaluationtest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
@@ -165,6 +167,46 @@ func TestOnlyALockThatWritesStartsBazel(t *testing.T) {
 		c.start(code, testtools.Helper(t), shortcommand.Kept, strings.Fields("tflock "+flags)...)
 	}
 	c.expectBazel("")
+}
+
+// The variable stands for the shim, which has started Terragrunt before the lock changes.
+func TestUnitOutlivesAChangeOfTheLock(t *testing.T) {
+	const gadget = "registry.terraform.io/acme/gadget"
+	for name, each := range map[string]struct {
+		pull   func(*clone)
+		goesOn bool
+	}{
+		"another provider":            {func(c *clone) { c.LockProvider(gadget, "1.0.0") }, true},
+		"another directory's version": {func(c *clone) { c.LockProvider(evaluationtest.Widget, "1.1.0") }, true},
+		"its own version": {func(c *clone) {
+			c.LockProvider(evaluationtest.Widget, "1.1.0")
+			c.Replace("live/locked.tfversions", "1.0.0", "1.1.0")
+		}, false},
+		"its checksum": {func(c *clone) {
+			sum := filepath.Base(filepath.Dir(c.LockProvider(evaluationtest.Widget, "1.0.0")))
+			c.Write("MODULE.bazel.lock", strings.ReplaceAll(fsutil.Load(c.Path("MODULE.bazel.lock")), sum, strings.Repeat("a", 64)))
+		}, false},
+		"Terraform": {func(c *clone) { c.LockTool("terraform", "1.10.0") }, false},
+		"a directory without a block": {func(c *clone) {
+			c.LockProvider(gadget, "1.0.0")
+			c.Must(os.Remove(c.Path("live/locked.tfversions")))
+		}, false},
+		"a conflict": {func(c *clone) { c.Append("providers.json", "\n<<<<<<< ours\n=======\n>>>>>>> theirs") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newClone(t)
+			c.Write("live/main.tf", "terraform {\n  required_providers { widget = { source = \"acme/widget\" } }\n}\n")
+			recordstest.Write(t, c.Path("live"), recordstest.Provider(evaluationtest.Widget, "1.0.0"))
+			exports, _ := c.start(0, testtools.Helper(t), shortcommand.Kept, "with_mirror", "--env=sh")
+			each.pull(c)
+			shell := exec.CommandContext(t.Context(), "sh", "-c", exports+"TFMIRROR_TERRAGRUNT_DIR=$PWD terraform apply")
+			shell.Dir, shell.Env = c.Path("live"), c.env
+			out, err := shell.CombinedOutput()
+			if (err == nil) != each.goesOn || strings.Contains(string(out), staleness.ErrStale.Error()) == each.goesOn {
+				t.Errorf("got %v:\n%s", err, out)
+			}
+		})
+	}
 }
 
 func TestShortCommandResumesItsScript(t *testing.T) {

@@ -158,6 +158,29 @@ func (f Facts) Verified(a provider.Address, v provider.Version) (*Verified, erro
 	return &fact, nil
 }
 
+// HasArchive reports whether a checksum is recorded for a version of a provider, on any platform.
+func (f Facts) HasArchive(source, version, sha256 string) bool {
+	var verified Verified
+	_, err := f.read(VerifiedKeyOf(source, version), &verified)
+	if err == nil && slices.Contains(slices.Collect(maps.Values(verified.ZH)), sha256) {
+		return true
+	}
+	prefix := PackageKeyOf(source, version, "")
+	for key := range f {
+		if strings.HasPrefix(key, prefix) && f.checksumOf(key) == sha256 {
+			return true
+		}
+	}
+	return false
+}
+
+// checksumOf returns the SHA-256 in the fact of a package, or "".
+func (f Facts) checksumOf(key string) string {
+	var pkg struct{ SHA256 string }
+	_ = json.Unmarshal(f[key], &pkg) // a malformed fact records nothing
+	return pkg.SHA256
+}
+
 // FormerVersions returns the recorded versions of a source that are not in use any more. inUse is asked with the key of
 // the resolve/ fact for a version that was selected for a constraint, and with an empty key for one that was verified.
 func (f Facts) FormerVersions(a provider.Address, inUse func(key string, v provider.Version) bool) []provider.Version {

@@ -74,3 +74,13 @@ func (p ToolPackage) check() error {
 	}
 	return nil
 }
+
+// HasToolArchive reports whether any tool has an archive with a checksum.
+func (f Facts) HasToolArchive(sha256 string) bool {
+	for key := range f {
+		if ParseKey(key).Subject == OfTool && f.checksumOf(key) == sha256 {
+			return true
+		}
+	}
+	return false
+}

@@ -69,6 +69,7 @@ func (w checkout) pull(version string) {
 	w.lock(version, version)
 	w.must(fsutil.SaveJSON(filepath.Join(w.top, "providers.json"), []string{version}))
 	w.saveIndex()
+	w.saveFacts(w.top)
 }
 
 // lock writes the versions file of live.

@@ -16,6 +16,9 @@ const (
 	// WorkspaceVariable names the workspace whose scripts only hand over to the programs of PathVariable. It may be empty.
 	WorkspaceVariable = "TFMIRROR_WORKSPACE"
 
+	// LockedVariable is not empty under with_mirror --locked, whose flag a nested with_mirror inherits.
+	LockedVariable = "TFMIRROR_LOCKED"
+
 	// ExecutableVariable names the file in which a script wants the path of the executable that Bazel has built.
 	ExecutableVariable = "TFMIRROR_SAVE_EXECUTABLE"
 

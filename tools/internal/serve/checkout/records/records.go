@@ -104,7 +104,10 @@ func (r *Reader) hasEntry(b tfversions.Block) bool {
 	if b.Kind == fact.OfProvider {
 		return slices.ContainsFunc(r.mirror.Selected, func(s stage.Selection) bool { return s.Source == b.Source && s.Version == b.Version })
 	}
-	return r.packageOf(b.Source, b.Version) != nil
+	isRefused := func(m stage.RefusedModule) bool {
+		return m.Source == b.Source && (m.Version == b.Version || m.Version == "") || m.Source == module.AtCommit(b.Source, b.Version)
+	}
+	return r.packageOf(b.Source, b.Version) != nil || slices.ContainsFunc(r.mirror.RefusedModules, isRefused)
 }
 
 // packageOf returns that of a module's block, or nil. The commit of a Git ref has either the ref's own name or one with a locked_commit.

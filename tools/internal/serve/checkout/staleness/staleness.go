@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/remember"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/hub"
@@ -52,6 +53,8 @@ type File struct {
 	Name    string `json:"name"`    // relative to the checkout
 	Bytes   string `json:"bytes"`   // a digest, which spares parsing an unchanged file
 	Content string `json:"content"` // a digest of what the file locks; empty if that is nothing
+
+	Releases string `json:"releases,omitempty"` // a digest of its facts about Terraform and OpenTofu themselves
 }
 
 // Names returns the files that Take reads.
@@ -128,6 +131,14 @@ func (r Baseline) HasPackagesOf(earlier Baseline, mayBeUnreadable bool) bool {
 	})
 }
 
+// HasSameReleases reports whether a checkout still locks the recorded releases of Terraform or OpenTofu.
+func (r Baseline) HasSameReleases(checkout string) bool {
+	return !slices.ContainsFunc(r.Files, func(recorded File) bool {
+		file, err := r.reread(checkout, recorded)
+		return err != nil || file.Releases != recorded.Releases
+	})
+}
+
 // FindUnreadable returns a file that keeps Bazel from answering, because it has a merge conflict or is cut off.
 func (r Baseline) FindUnreadable() string {
 	if name := r.FindConflict(r.Workspace); name != "" {
@@ -194,7 +205,7 @@ func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	}
 	file := File{Name: recorded.Name, Bytes: fmt.Sprintf("%x", sha256.Sum256(text))}
 	if file.Name == bazelLockfile {
-		file.Content, err = digestFacts(text, r.Extension)
+		file.Content, file.Releases, err = digestFacts(text, r.Extension)
 	} else {
 		file.Content, err = digestEntries(text)
 	}
@@ -204,10 +215,10 @@ func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	return file, nil
 }
 
-func digestFacts(text []byte, extension string) (string, error) {
+func digestFacts(text []byte, extension string) (content, releases string, _ error) {
 	id, err := lockfile.ParseID(extension)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	facts, err := lockfile.ParseFacts(bazelLockfile, text, id)
 	// The mark of an unresolved entry changes with every Bazel command, and locks nothing. Nor does the fact of a stack file.
@@ -215,9 +226,17 @@ func digestFacts(text []byte, extension string) (string, error) {
 		return fact.ParseKey(key).Topic == fact.RetryTopic || fact.IsStackKey(key)
 	})
 	if err != nil || len(facts) == 0 {
-		return "", err
+		return "", "", err
 	}
-	return digest.Of(facts), nil
+	content = digest.Of(facts)
+	maps.DeleteFunc(facts, func(text string, _ json.RawMessage) bool {
+		key := fact.ParseKey(text)
+		return key.Subject != fact.OfTool || key.Source != string(provider.Terraform) && key.Source != string(provider.OpenTofu)
+	})
+	if len(facts) == 0 {
+		return content, "", nil
+	}
+	return content, digest.Of(facts), nil
 }
 
 func digestEntries(text []byte) (string, error) {

@@ -56,7 +56,7 @@ var (
 )
 
 func (l *Locked) refusal(calls []unlockedCall) error {
-	return fmt.Errorf("%w%s\nIf a source cannot be locked, omit --locked to run that module unverified",
+	return fmt.Errorf("%w%s\nIf a source cannot be locked, pass --locked=false to run that module unverified",
 		ErrUnverified, l.unlockedWarning("", calls))
 }
 

@@ -65,7 +65,8 @@ func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
 			warning := fmt.Sprintf("with -from-module, %s downloads modules itself, unverified, even locked ones", l.tool)
 			return Result{Warnings: []string{warning}}, nil
 		}
-		return Result{}, fmt.Errorf("%w, such as those that -from-module downloads. To download them unverified, omit --locked", ErrUnverified)
+		return Result{}, fmt.Errorf("%w, such as those that -from-module downloads. To download them unverified, pass --locked=false",
+			ErrUnverified)
 	}
 	if !c.installsModules() {
 		return Result{}, nil

@@ -115,5 +115,6 @@ func mayBeRemote(unit terragrunt.Unit) bool {
 
 // Refuse returns the error for a source that is not locked, under --locked.
 func Refuse(reason error) error {
-	return fmt.Errorf("%w\nwith_mirror --locked refuses it. If the source cannot be locked, omit that flag to run it unverified", reason)
+	return fmt.Errorf("%w\nwith_mirror --locked refuses it. If the source cannot be locked, pass --locked=false to run it unverified",
+		reason)
 }

@@ -117,10 +117,12 @@ func (b *bed) lock(source, version string, files registry.Files) *fact.ModulePac
 	sum := fmt.Sprintf("%x", sha256.Sum256(archive))
 	locked := stage.RemoteModule{
 		Source: source, Version: version, Archive: filepath.Join(b.home, sum),
-		Package: fact.ModulePackage{Type: "tar.gz", SHA256: sum, Content: "h1:" + sum},
+		Package: fact.ModulePackage{Type: "tar.gz", SHA256: sum, Content: "h1:" + sum, Ephemeral: true},
 	}
 	b.write(locked.Archive, string(archive))
 	b.write(b.mirror.MirrorJSON, fmt.Sprintf("[%q]", sum))
+	b.facts[fact.ModulePackageKey(locked.FactName())] = locked.Package
+	b.saveFacts()
 	others := slices.DeleteFunc(b.mirror.Modules, func(m stage.RemoteModule) bool { return m.Source == source && m.Version == version })
 	b.mirror.Modules = append(others, locked)
 	return &b.mirror.Modules[len(others)].Package

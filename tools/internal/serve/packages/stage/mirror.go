@@ -93,6 +93,14 @@ type RemoteModule struct {
 	Repository  string             `json:"repository,omitempty"` // as in Package
 }
 
+// FactName returns the name of the package in the keys of its facts.
+func (m RemoteModule) FactName() string {
+	if m.Version == "" {
+		return m.Source
+	}
+	return m.Source + "/" + m.Version
+}
+
 // RefusedModule says why a call cannot be served.
 type RefusedModule struct {
 	Source  string `json:"source"`

@@ -80,7 +80,7 @@ func Export(ctx context.Context, t Target, dir string, form Form, waiting func(p
 	if err != nil {
 		return err
 	}
-	if toolSHA256 != "" && !recordsTool(facts, toolSHA256) {
+	if toolSHA256 != "" && !facts.HasToolArchive(toolSHA256) {
 		return notLocked(fmt.Errorf("it lacks this release of %s", t.Settings.Tool))
 	}
 	settings := t.Settings
@@ -154,15 +154,6 @@ func checksumIn(text []byte) string {
 	return value.SHA256
 }
 
-func recordsTool(facts fact.Facts, sha256 string) bool {
-	for key, value := range facts {
-		if fact.ParseKey(key).Subject == fact.OfTool && checksumIn(value) == sha256 {
-			return true
-		}
-	}
-	return false
-}
-
 // programsAsLocked is asLocked for further programs.
 func programsAsLocked(programs []stage.Program, facts fact.Facts) ([]stage.Program, error) {
 	programs = slices.Clone(programs)
@@ -170,7 +161,7 @@ func programsAsLocked(programs []stage.Program, facts fact.Facts) ([]stage.Progr
 		programs[i].Path = ""
 		if p.Missing != "" {
 			programs[i].Missing = unresolved(p.Name, p.Version)
-		} else if !recordsTool(facts, p.SHA256) {
+		} else if !facts.HasToolArchive(p.SHA256) {
 			return nil, fmt.Errorf("it lacks %s %s", p.Name, p.Version)
 		}
 	}
@@ -191,10 +182,7 @@ func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mir
 	}
 	mirror.Modules = slices.Clone(mirror.Modules)
 	for i, m := range mirror.Modules {
-		name := m.Source
-		if m.Version != "" {
-			name += "/" + m.Version
-		}
+		name := m.FactName()
 		recorded, err := facts.ServedPackage(name)
 		if err != nil {
 			return mirror, err

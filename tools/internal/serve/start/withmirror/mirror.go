@@ -46,6 +46,10 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
 	}
+	m.packages = slices.DeleteFunc(m.packages, func(p unpacked.Package) bool { // Bazel has unpacked those that OnlyRecorded refuses
+		isSame := func(r stage.Refusal) bool { return r.Version == p.Version.String() }
+		return slices.ContainsFunc(settings.Mirror.Distrusted(p.Source), isSame)
+	})
 	if settings.Fetcher() == nil {
 		settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
 	}

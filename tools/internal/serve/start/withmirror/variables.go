@@ -60,8 +60,13 @@ func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, 
 	if err != nil {
 		return Variables{}, err
 	}
+	var locked string
+	if m.settings.OnlyLocked {
+		locked = "1"
+	}
 	replaced := slices.Concat([]variable{{pluginCache, cache}}, noTerragruntCaches, []variable{
 		{terragruntTool, m.wrapper},
+		{shortcommand.LockedVariable, locked},
 		{shortcommand.PathVariable, strings.Join(m.binDirs(), string(os.PathListSeparator))},
 	})
 	return Variables{

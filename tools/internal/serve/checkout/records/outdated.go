@@ -1,0 +1,22 @@
+package records
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/serve/checkout/staleness"
+	"rules_tf_mirror/tools/internal/serve/packages/stage"
+)
+
+// Serves reports whether a mirror from before the present lock file has the package that a block stands for now.
+func (r *Reader) Serves(b tfversions.Block, now staleness.Lockfile) bool {
+	if b.Kind != fact.OfProvider {
+		pkg := r.packageOf(b.Source, b.Version)
+		return pkg != nil && now.HasModule(*pkg)
+	}
+	isReplaced := func(p stage.Package) bool {
+		return p.Source == b.Source && p.Version == b.Version && !now.HasProvider(p)
+	}
+	return r.hasEntry(b) && !slices.ContainsFunc(r.mirror.Packages, isReplaced)
+}
