@@ -1,0 +1,38 @@
+//go:build unix
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// strictBazel logs its lock file mode. In error mode, it fails with the message in $PROBLEM.
+const strictBazel = `#!/bin/bash -p
+mode=update
+for word; do [[ $word != --lockfile_mode=* ]] || mode=${word#*=}; done
+echo "$mode" >>~/modes
+[[ $mode != error || -z ${PROBLEM-} ]] || { echo "$PROBLEM" >&2; exit 48; }
+echo executable: ~/helper
+`
+
+func TestLockedKeepsBazelFromWritingTheLockFile(t *testing.T) {
+	d := newDesk(t)
+	testtools.WriteScript(t, d.outside+"/strict", strictBazel)
+	testtools.WriteScript(t, d.outside+"/locked/with_mirror", "#!/bin/sh\necho ran >>~/modes\n")
+	for line, want := range map[string]string{
+		"with_mirror make --locked":                                "update ran",
+		"with_mirror --locked make":                                "error ran",
+		"with_mirror --env sh --quiet --locked=true":               "error ran",
+		"TFMIRROR_LOCKED=1 with_mirror make":                       "error ran",
+		"TFMIRROR_LOCKED=1 with_mirror --locked=false make":        "update ran",
+		"PROBLEM=--lockfile_mode=update with_mirror --locked make": "error off ran",
+		"PROBLEM=syntax with_mirror --locked make 2>>~/modes || :": "error syntax",
+	} {
+		d.run("rm -f ~/modes; export BAZEL=~/strict; " + line)
+		d.equal(line, want, strings.Join(strings.Fields(fsutil.Load(d.outside+"/modes")), " "))
+	}
+}
