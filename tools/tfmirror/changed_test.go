@@ -37,7 +37,7 @@ func TestChangedVersions(t *testing.T) {
 	w.root("prod", "net", "~> 1.0")
 	w.write("empty/main.tf", localBackend)
 	w.unit("unit", registrySource("net", "1.0.0"))
-	w.write("stack/terragrunt.stack.hcl", stackBlock("unit", "a", "../catalog"))
+	w.write("stack/terragrunt.stack.hcl", stackBlock("unit", "a", "catalog"))
 	w.write("catalog/terragrunt.hcl", "inputs = {}\n")
 	w.write("catalog/main.tf", needs("widget", "1.0.0"))
 	w.relock()
@@ -67,7 +67,7 @@ func TestChangedVersions(t *testing.T) {
 	})
 	w.expectToPlan("dev empty stack/.terragrunt-stack/a unit prod")
 	w.git("checkout", ".")
-	w.write("stack/terragrunt.stack.hcl", stackBlock("unit", "b", "../catalog"))
+	w.write("stack/terragrunt.stack.hcl", stackBlock("unit", "b", "catalog"))
 	w.lock(0, "--deleted=stack/.terragrunt-stack/a")
 	w.expectSame("the deleted directories", []string{"stack/.terragrunt-stack/a"}, w.changedSinceHead().Deleted)
 }
