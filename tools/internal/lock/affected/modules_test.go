@@ -81,6 +81,14 @@ func TestUncomputablePaths(t *testing.T) {
 	)
 }
 
+func TestPathsInLoops(t *testing.T) {
+	t.Parallel()
+	newRepository(t, texts{
+		"app/main.tf": backend("app") + gives(`[for name in ["app/motd.md", "other/a.txt"] : file("${path.module}/../${name}")]`),
+		"app/motd.md": "", "other/main.tf": backend("other"),
+	}).expect(edit{"app/motd.md", "app"}, edit{"other/a.txt", "app other"}, edit{"other/b.txt", "other"})
+}
+
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t, texts{

@@ -38,6 +38,7 @@ func (g *generator) pick(all []string) string { return all[g.IntN(len(all))] }
 func (g *generator) reading(dir string) string {
 	file := g.pick(g.data)
 	up, folder := `${path.module}/../../`, path.Dir(file)
+	uncomputable := folder + "/one.txt" // such a path matches no documentation
 	switch g.IntN(7) {
 	case 0:
 		return fmt.Sprintf(`templatefile("%s%s", {})`, up, file)
@@ -47,12 +48,12 @@ func (g *generator) reading(dir string) string {
 		g.files[dir+"/linked"] = linkTo + "../../" + file
 		return `file("${path.module}/linked")`
 	case 3:
-		g.files[dir+"/pointer"] = "../../" + file
+		g.files[dir+"/pointer"] = "../../" + uncomputable
 		return `file(format("%s/%s", path.module, file("${path.module}/pointer")))`
 	case 4:
 		return fmt.Sprintf(`[for name in [%q] : file("%s${name}")]`, file, up)
 	case 5:
-		g.files[dir+"/outer.tpl"] = `${file("${dir}/../../` + file + `")}`
+		g.files[dir+"/outer.tpl"] = `${file("${dir}/../../` + uncomputable + `")}`
 		return `templatefile("${path.module}/outer.tpl", { dir = path.module })`
 	}
 	return fmt.Sprintf(`try(file("%s%s"), null)`, up, file)
