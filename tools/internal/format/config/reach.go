@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config/fileref"
+	"rules_tf_mirror/tools/internal/format/hclfile"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
@@ -23,8 +26,9 @@ type Reach struct {
 
 	Backend    *Backend // nil if it has none
 	References []Reference
+	Likely     []Reference // the References if no script overrides an uncertain variable; nil if there is no such variable
 
-	HasResources bool // it has a resource, a data source or a call
+	HasResources bool // it has a resource or a call
 }
 
 // reach returns that of a root whose calls have been followed. It is nil without Options.Reach.
@@ -33,7 +37,7 @@ func (l *Loader) reach(r *root) *Reach {
 		return nil
 	}
 	found := r.paths.Result()
-	reach := &Reach{Paths: found.Paths, Unknown: found.Unknown, HasResources: len(r.types)+len(r.scope.module.calls) > 0}
+	reach := &Reach{Paths: found.Paths, Unknown: found.Unknown, HasResources: r.scope.module.hasResources()}
 	if found.HasOpenSource || r.revisited > maxInstances {
 		reach.Unknown = append(reach.Unknown, "")
 	}
@@ -43,8 +47,22 @@ func (l *Loader) reach(r *root) *Reach {
 	slices.Sort(reach.Modules)
 	reach.Modules = slices.Compact(reach.Modules)
 	reach.Mentioned = l.mentionedBeside(r, slices.Concat(found.Patterned, found.Read))
-	reach.Backend, reach.References = r.deployment().Evaluate(r.scope.rootValues())
+	deployment, values := r.deployment(), r.scope.rootValues()
+	reach.Backend, reach.References = deployment.Evaluate(values)
+	if assumed := r.scope.inputs.assumed; len(assumed) > 0 {
+		for name, in := range assumed {
+			if values.Variables[name] = in.value; in.value.Type() == cty.NilType {
+				delete(values.Variables, name)
+			}
+		}
+		_, reach.Likely = deployment.Evaluate(values)
+	}
 	return reach
+}
+
+func (m *module) hasResources() bool {
+	isResource := func(address string) bool { return strings.HasPrefix(address, "resource ") }
+	return len(m.calls) > 0 || xslices.Any(maps.Keys(m.blocks), isResource)
 }
 
 // mentionedBeside returns the paths in the text of a root's modules, without some expressions and the sources of calls. A source names a
@@ -82,10 +100,16 @@ func (s *scope) rootValues() Values {
 // backendHeader matches the first line of a backend or cloud block in either syntax, unless that line is a comment.
 var backendHeader = lazyregexp.New(`(?m)^[^#/\n]*?(?:\bbackend"?\s*(?::\s*\{\s*|\s)"?([\w-]+)"?\s*:?\s*\{|\b(cloud)"?\s*:?\s*\{)`)
 
-// BackendInText returns the type of the backend in the text of a configuration file, or "". It is for a file that may not parse.
-func BackendInText(text string) string {
-	if match := backendHeader.FindStringSubmatch(text); match != nil {
+// BackendInText returns the type of the backend in the text of a configuration file, or "". In an invalid file, it searches the lines.
+func BackendInText(name, text string) string {
+	match := backendHeader.FindStringSubmatch(text)
+	if match == nil {
+		return ""
+	}
+	f, diags := hclfile.ParseText(text, name)
+	if len(diags) > 0 {
 		return match[1] + match[2]
 	}
-	return ""
+	m := (&gatherer{Tool: provider.OpenTofu}).readBodies(map[string]hcl.Body{filepath.Base(name): f.Body})
+	return cmp.Or(evaluateBackend(m.backend, hclfile.Constant), &Backend{}).Type
 }

@@ -22,6 +22,8 @@ type Root struct {
 	State      stateaddr.State
 	References []config.Reference
 	Context    stateaddr.Context // of its references
+
+	OtherStates []stateaddr.State // that it may have instead, as with a file for -backend-config. Only Candidates uses them
 }
 
 // Link says that one root reads the state of another.

@@ -21,7 +21,10 @@ import (
 // still have a placeholder for the top of the checkout; see [Localize].
 type Trace struct {
 	Reads
-	Upward []string // the relative paths that it passes on, such as "../policy.json". Terraform starts them from the source
+	Relative []string // what may be a relative path that it passes on, such as "../policy.json". Terraform starts it from the source
+
+	IsExcluded  bool // from every plan, by an exclude block or by skip
+	NeedsValues bool // that no stack file supplies, so it is a template
 
 	Dependencies []Dependency
 	Backend      *config.Backend // of remote_state; nil without one. Its Type is empty and its Settings are nil if they are unknown
@@ -54,6 +57,7 @@ func (s *scope) trace(t *Trace, ofFiles map[string]cty.Value) {
 			t.MaySetOthers = t.MaySetOthers || !layer.scope.ownInputs().IsKnown()
 		}
 	}
+	t.IsExcluded = s.isExcluded()
 	s.traceDependencies(t)
 	s.traceAutoinclude(t)
 	for i := 0; i < len(s.opened); i++ { // evaluating one file may open others
@@ -63,6 +67,17 @@ func (s *scope) trace(t *Trace, ofFiles map[string]cty.Value) {
 		}
 	}
 	t.HasUnknownConfiguration = t.HasUnknownConfiguration || s.expressions > maxExpressions
+}
+
+// isExcluded is false if that depends on a run, as on a feature flag.
+func (s *scope) isExcluded() bool {
+	merged, _ := s.merged()
+	exclude := merged[blockKey{kind: "exclude"}]
+	coversPlan := func(action Value) bool {
+		return slices.Contains([]string{"all", "all_except_output", "plan", "apply"}, action.Text)
+	}
+	return merged[blockKey{}]["skip"].text().Text == "true" ||
+		exclude["if"].text().Text == "true" && slices.ContainsFunc(exclude["actions"].texts(), coversPlan)
 }
 
 // ownPaths are the attributes whose paths Terragrunt uses itself, by the kind of their block. No program gets those as an argument.
@@ -92,7 +107,9 @@ func (s *scope) traceBlocks(t *Trace, blocks []block) {
 // traceField notes the paths in a value. If that is not known in full, as after a merge with the outputs of a dependency, it looks at the
 // strings and locals that the value is made of.
 func (s *scope) traceField(t *Trace, f field, seen map[string]bool) {
-	value := f.evaluate().value
+	r := f.evaluate()
+	value := r.value
+	t.NeedsValues = t.NeedsValues || slices.ContainsFunc(r.causes, func(c cause) bool { return c.reason.Kind == NoValues })
 	for _, text := range textsIn(value) {
 		s.noteText(t, text)
 	}
@@ -122,9 +139,14 @@ func (s *scope) traceField(t *Trace, f field, seen map[string]bool) {
 // inCheckout matches a path below the top of the checkout, up to the end of a word.
 var inCheckout = lazyregexp.New(regexp.QuoteMeta(filepath.ToSlash(anywhere)) + `[^\s"',;&|)$*]*`)
 
+var fileName = lazyregexp.New(`^[\w./-]+\.[a-z]+$`)
+
 // noteText notes the paths in a string, which may be a path with spaces, a command or the text of a generated file.
 func (s *scope) noteText(t *Trace, text string) {
-	t.Upward = append(t.Upward, config.UpwardPaths(text)...)
+	t.Relative = append(t.Relative, config.UpwardPaths(text)...)
+	if filepath.IsLocal(text) && fileName.MatchString(text) {
+		t.Relative = append(t.Relative, text)
+	}
 	names := inCheckout.FindAllString(text, -1)
 	if len(names) == 1 && strings.HasPrefix(text, names[0]) && text != names[0] {
 		names = append(names, text)

@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/lock/tgunits"
 	"rules_tf_mirror/tools/internal/mirror/changeset"
@@ -35,6 +36,7 @@ type deployed struct {
 	stack   string
 	targets []string
 	statelink.Root
+	likely []config.Reference // as in config.Reach
 
 	modules []string // the directories whose files it loads or copies, with its own
 	copied  []string // those of them that Terragrunt copies with all their subdirectories
@@ -53,7 +55,7 @@ type deployed struct {
 func (w *workspace) readDeployed(ctx context.Context) error {
 	w.owners = newOwners(w)
 	w.optional = w.readOptionalValues()
-	units, isTemplate, err := tgunits.Deployments(ctx, w.Tree, w.Units, w.inputsOfShell)
+	units, isTemplate, err := tgunits.Deployments(ctx, w.Tree, w.Units, w.inputsOfUnit)
 	if err != nil {
 		return err
 	}
@@ -73,16 +75,23 @@ func (w *workspace) readDeployed(ctx context.Context) error {
 	isLinked := w.Tree.LinkedConfiguration()
 	for i, read := range config.ReadAll(jobs) {
 		dir, d := dirs[i], w.ofModule(ctx, dirs[i], read)
-		hasOwnFile := slices.ContainsFunc(dir.Configuration, func(name string) bool { return !isLinked[path.Join(dir.Path, name)] })
-		isFragment := !hasOwnFile && !read.Reach.HasResources
+		isFragment := w.isFragment(dir.Path, read.Reach, isLinked)
 		isDeclared := len(d.targets) > 0 || dir.IsDeployed(&config.Directory{})
 		if hasBackend := read.HasBackend || d.State.Type != tfcli.Local; isDeclared || hasBackend && !isFragment && !isSource[w.path(d.name)] {
 			w.deployed = append(w.deployed, d)
 		}
 	}
 	slices.SortFunc(w.deployed, func(a, b *deployed) int { return strings.Compare(a.name, b.name) })
-	w.owners.noteDeployed(w)
+	w.owners.noteDeployed(w, isLinked)
 	return nil
+}
+
+// isFragment reports whether a directory only lends its backend to others, which link to that file. One that has just lost its last
+// resource still keeps that provider for its state.
+func (w *workspace) isFragment(dir string, reach *config.Reach, isLinked map[string]bool) bool {
+	isKept := func(b tfversions.Block) bool { return b.State == tfversions.Kept }
+	hasState := reach.HasResources || slices.ContainsFunc(w.Records[dir].Parts(), isKept)
+	return !hasState && reach.Backend != nil && isLinked[w.relative(reach.Backend.File)]
 }
 
 // targetsOf returns the root targets of a module. For those in a macro, it has the label of the module.
@@ -113,15 +122,21 @@ func (w *workspace) ofModule(ctx context.Context, dir *buildtree.Directory, read
 	}
 	backend := cmp.Or(read.Reach.Backend, &config.Backend{Type: tfcli.Local})
 	d.State = stateaddr.Locate(backend.Type, backend.Settings, d.Context)
+	for _, values := range w.optional[w.path(dir.Path)].backends {
+		settings := map[string]cty.Value{}
+		maps.Copy(settings, backend.Settings)
+		maps.Copy(settings, values)
+		d.OtherStates = append(d.OtherStates, stateaddr.Locate(backend.Type, settings, d.Context))
+	}
 	if len(read.Errors) == 0 {
 		return d
 	}
 	d.err, d.isOpaque = errors.New(read.Errors[0]), true
 	for _, name := range dir.Configuration { // the error may hide its backend
 		file := w.path(path.Join(dir.Path, name))
-		kind := config.BackendInText(changeset.ReadText(file))
+		kind := config.BackendInText(file, changeset.ReadText(file))
 		if kind == "" && w.changes != nil {
-			kind = config.BackendInText(w.changes.OldText(ctx, file))
+			kind = config.BackendInText(file, w.changes.OldText(ctx, file))
 		}
 		if kind != "" && !read.HasBackend {
 			d.State = stateaddr.State{Type: kind}
@@ -142,7 +157,7 @@ func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 	if u.Remote != "" {
 		d.calls = append(d.calls, u.Remote)
 	}
-	for _, name := range u.Upward {
+	for _, name := range u.Relative {
 		d.reads.Mentioned = append(d.reads.Mentioned, filepath.Join(w.Tree.Abs(u.Dir), name), filepath.Join(d.Context.Dir, name))
 	}
 	for _, dependency := range u.Dependencies { // the plan fails once that unit is deleted
@@ -168,7 +183,7 @@ func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 func (d *deployed) addConfiguration(read *config.Directory) {
 	reach := read.Reach
 	d.modules = append(d.modules, xslices.Map(reach.Modules, filepath.ToSlash)...)
-	d.paths, d.unknown, d.References = reach.Paths, reach.Unknown, reach.References
+	d.paths, d.unknown, d.References, d.likely = reach.Paths, reach.Unknown, reach.References, reach.Likely
 	d.reads.Mentioned = append(d.reads.Mentioned, reach.Mentioned...)
 	for _, a := range slices.SortedFunc(maps.Keys(read.Constraints), provider.Address.Compare) {
 		d.providers = append(d.providers, a.String())
@@ -197,8 +212,8 @@ func (d *deployed) localize(backend *config.Backend, checkout string) {
 	localized := func(values map[string]cty.Value) map[string]cty.Value {
 		return terragrunt.Localize(cty.ObjectVal(values), checkout).AsValueMap()
 	}
-	for i, r := range d.References {
-		d.References[i].Arguments = localized(r.Arguments)
+	for _, r := range slices.Concat(d.References, d.likely) {
+		maps.Copy(r.Arguments, localized(r.Arguments))
 	}
 	if backend != nil && backend.Settings != nil {
 		d.State = stateaddr.Locate(backend.Type, localized(backend.Settings), d.Context)

@@ -39,6 +39,11 @@ type query struct {
 	extension string // of the files below name; empty: any
 	isExact   bool   // no file below name counts
 
+	// isGuess says that the path is only mentioned, or known in part. It claims no variable file, which a script may pass to any directory.
+	isGuess bool
+	// isInModule says that a file function reads some file of a module's own directory. That may be documentation, though the path is vague.
+	isInModule bool
+
 	// isVague says that only the start of the path is known, and that this leads to the reader itself, as with "${path.root}/../${var.name}".
 	// It claims no file, since a script may still pass such a file to any other directory. It matches no documentation or configuration.
 	isVague bool
@@ -131,7 +136,7 @@ func (f *files) inModule(dir string) string {
 func (f *files) queriesOf(d *deployed) (all []query) {
 	partOf := func(name, extension string) query {
 		leadsToReader := slices.ContainsFunc(d.modules, func(dir string) bool { return strings.HasPrefix(dir+"/", name+"/") || name == "/" })
-		return query{name: name, extension: extension, isVague: leadsToReader}
+		return query{name: name, extension: extension, isGuess: true, isVague: leadsToReader}
 	}
 	for _, p := range d.paths {
 		switch name := f.path(p.Name); {
@@ -139,7 +144,9 @@ func (f *files) queriesOf(d *deployed) (all []query) {
 			all = append(all, query{name: name, glob: p.Glob, isVague: p.Partial && partOf(name, "").isVague})
 		case p.IsPrefix, p.IsState:
 		case p.Partial:
-			all = append(all, partOf(name, p.Extension))
+			q := partOf(name, p.Extension)
+			q.isInModule = fileref.CallsFileFunction(p.Expression) && slices.Contains(d.modules, name)
+			all = append(all, q)
 		default:
 			all = append(all, query{name: name})
 		}
@@ -180,7 +187,7 @@ func (f *files) find(q query) string {
 		if q.isVague {
 			break
 		}
-		f.isClaimed[file] = true
+		f.isClaimed[file] = f.isClaimed[file] || !q.isGuess || !holdsValues(file)
 	}
 	if q.isExact {
 		first = cmp.Or(first, f.movedDirs[q.name])
@@ -194,7 +201,7 @@ func (f *files) find(q query) string {
 func (f *files) matches(q query) iter.Seq[string] {
 	counts := func(file string) bool {
 		hasExtension := q.extension != "" || path.Ext(q.glob) != ""
-		if q.isVague && !hasExtension {
+		if q.isVague && !q.isInModule && !hasExtension {
 			return f.kinds[file] == data
 		}
 		return f.kinds[file] != leftover && strings.HasSuffix(file, q.extension) && (!q.isVague || f.kinds[file] != lockData)

@@ -16,6 +16,7 @@ import (
 // graph has the dependencies between deployed directories, by their names.
 type graph struct {
 	links   []statelink.Link    // a reader follows its upstream
+	guesses []statelink.Link    // likewise, unless that would close a cycle. They select nothing by themselves
 	readers map[string][]string // those whose plan may change with a directory, or with a group
 	doubts  map[string][]string // warnings, by the directory whose dependency is unknown
 }
@@ -73,20 +74,56 @@ func (g *graph) addStates(all []*deployed) {
 	for _, r := range roots {
 		contexts[r.Label] = r.Context
 	}
+	isGuessed := g.guessWithoutScripts(all)
 	for _, u := range unresolved {
 		namesakes, groups := candidates.Of(u.Reference, contexts[u.Reader])
-		for _, upstream := range namesakes {
-			g.add(statelink.Link{Reader: u.Reader, Upstream: upstream}, true)
-		}
 		isInDoubt := false
-		for _, group := range groups {
+		for _, group := range append(groups, namesakes) {
 			g.addGroup(u.Reader, group)
 			isInDoubt = isInDoubt || len(group.Labels) > 1 || len(group.Labels) == 1 && group.Labels[0] != u.Reader
 		}
-		if isInDoubt && len(namesakes) == 0 {
+		if upstream := nearestOf(namesakes.Labels, u.Reader); upstream != "" {
+			g.guesses = append(g.guesses, statelink.Link{Reader: u.Reader, Upstream: upstream})
+		} else if isInDoubt && !isGuessed[u.Reader] {
 			g.doubts[u.Reader] = append(g.doubts[u.Reader], fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why))
 		}
 	}
+}
+
+// guessWithoutScripts adds the links that hold if no script overrides a variable. It returns the readers whose references are then all
+// resolved.
+func (g *graph) guessWithoutScripts(all []*deployed) (isResolved map[string]bool) {
+	isResolved = map[string]bool{}
+	links, unresolved := statelink.Resolve(xslices.Map(all, func(d *deployed) statelink.Root {
+		root := d.Root
+		root.References, isResolved[d.name] = d.likely, len(d.likely) > 0
+		return root
+	}))
+	for _, u := range unresolved {
+		isResolved[u.Reader] = false
+	}
+	g.guesses = append(g.guesses, links...)
+	return isResolved
+}
+
+// nearestOf returns the one other directory in a sorted list that shares the longest path with a reader, or "". If a script gives dev and
+// prod their buckets, their keys may be equal, and dev/app most likely reads dev/network.
+func nearestOf(sorted []string, reader string) string {
+	for dir := range parents(reader) {
+		near := sorted
+		if dir != "." {
+			near = changeset.Below(sorted, dir)
+		}
+		if len(near) > 2 {
+			return ""
+		}
+		if others := xslices.Filter(near, func(name string) bool { return name != reader }); len(others) == 1 {
+			return others[0]
+		} else if len(others) > 1 {
+			return ""
+		}
+	}
+	return ""
 }
 
 func (g *graph) add(l statelink.Link, readsOutputs bool) {

@@ -27,6 +27,47 @@ func TestStatesThatTheShellCompletes(t *testing.T) {
 	}
 }
 
+// In each repository, z is the upstream, so that the alphabet alone gives the wrong order.
+func TestUpstreamsOfUnresolvedReferences(t *testing.T) {
+	t.Parallel()
+	s3 := func(settings ...string) string {
+		return "terraform {\n  backend \"s3\" {\n" + strings.Join(settings, "\n") + "\n  }\n}\n"
+	}
+	inWorkspace := func(config string) string {
+		return strings.Replace(readsState(config), "\n", "\n  workspace = terraform.workspace\n", 1)
+	}
+	for name, c := range map[string]struct {
+		files texts
+		edit  edit
+	}{
+		"the key of a workspace": {texts{
+			"z/main.tf": s3(`key = "state"`, `workspace_key_prefix = "z"`), "y/main.tf": s3(`key = "state"`, `workspace_key_prefix = "y"`),
+			"a/main.tf": backend("a") + readsKey("z/prod/state"), "b/main.tf": backend("b") + readsKey("y/prod/state"),
+		}, edit{"z/main.tf", "z a"}},
+		"equal keys in other buckets": {texts{
+			"dev/z/main.tf": s3(`bucket = "dev"`, `key = "z"`), "dev/a/main.tf": backend("a") + inWorkspace(`{ bucket = "dev", key = "z" }`),
+			"test/z/main.tf": s3(`bucket = "test"`, `key = "z"`), "test/a/main.tf": backend("b") + inWorkspace(`{ bucket = "test", key = "z" }`),
+		}, edit{"test/z/main.tf", "test/z test/a"}},
+		"equal keys in unknown buckets": {texts{
+			"dev/z/main.tf": s3(`key = "z"`), "dev/a/main.tf": s3(`key = "a"`) + readsKey("z"),
+			"test/z/main.tf": s3(`key = "z"`), "test/a/main.tf": s3(`key = "a"`) + readsKey("z"),
+		}, edit{"test/z/main.tf", "dev/a test/z test/a"}},
+		"a backend file": {texts{
+			"z/main.tf": backend("placeholder"), "z/prod.tfbackend": `key = "prod/z"`, "a/main.tf": backend("a") + readsKey("prod/z"),
+		}, edit{"z/main.tf", "z a"}},
+		"a variable that a script may set": {texts{
+			"z/main.tf": backend("z"), "examples/demo.tfvars": `key = "demo"`, "a/terraform.tfvars": `key = "z"`,
+			"a/main.tf": backend("a") + "variable \"key\" {}\n" + readsState(`{ bucket = "states", key = var.key }`),
+		}, edit{"z/main.tf", "z a"}},
+		"a variable file of a unit": {texts{
+			"z/main.tf": backend("z"), "a/terragrunt.hcl": unit("../source"), "a/prod.tfvars": `key = "z"`,
+			"source/main.tf": "variable \"key\" { default = \"other\" }\n" + readsState(`{ bucket = "states", key = var.key }`),
+		}, edit{"z/main.tf", "a z"}},
+	} {
+		t.Run(name, func(t *testing.T) { newRepository(t, c.files).expect(c.edit) })
+	}
+}
+
 func TestOrder(t *testing.T) {
 	t.Parallel()
 	s, err := newRepository(t, texts{

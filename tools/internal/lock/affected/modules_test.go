@@ -89,6 +89,16 @@ func TestPathsInLoops(t *testing.T) {
 	}).expect(edit{"app/motd.md", "app"}, edit{"other/a.txt", "app other"}, edit{"other/b.txt", "other"})
 }
 
+// A script may pass such a file to any directory, whoever else mentions or stands beside it.
+func TestSharedVariableFiles(t *testing.T) {
+	t.Parallel()
+	newRepository(t, texts{
+		"common.tfvars": "", "shared/common.tfvars": "", "shared/variables.tf": "", "b/main.tf": backend("b"),
+		"shared/backend.tf": backend("a") + "data \"aws_region\" \"it\" {}\n", "a/backend.tf": linkTo + "../shared/backend.tf",
+		"a/main.tf": "variable \"v\" { description = \"See ../common.tfvars\" }\n" + gives(`file("${path.module}/${var.v}")`),
+	}).expect(edit{"common.tfvars", "a b"}, edit{"shared/common.tfvars", "a b"}, edit{"a/CODEOWNERS", "a"})
+}
+
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t, texts{
@@ -143,7 +153,7 @@ func TestBackends(t *testing.T) {
 func TestBrokenAndDeletedDirectories(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t, texts{
-		"README.md": "", "broken/main.tf": backend("broken") + "resource {", "module/main.tf": "", "unused/main.tf": "",
+		"README.md": "", "broken/main.tf": backend("broken") + "resource {", "module/main.tf": "", "unused/main.tf": "resource \"a\" \"b\" {\n  cloud {}\n}\n",
 		"old/main.tf": backend("old"), "old/data.txt": "", "app/main.tf": backend("app"), "unit/terragrunt.hcl": unit("../module"),
 	})
 	r.expect(edit{"README.md", ""}, edit{"unused/main.tf", "broken"})

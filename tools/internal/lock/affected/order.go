@@ -17,6 +17,7 @@ import (
 func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]string, warnings []string) {
 	order := statelink.Order{}
 	cyclic := xslices.Filter(order.Extend(g.links), func(l statelink.Link) bool { _, isListed := ranks[l.Reader]; return isListed })
+	order.Extend(g.guesses)
 	if len(cyclic) > 0 {
 		warnings = append(warnings, "these dependencies form a cycle, so the order ignores them: "+
 			strings.Join(buildtree.Sorted(xslices.Map(cyclic, statelink.Link.String)), ", "))
@@ -31,9 +32,12 @@ func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]s
 			doubted[doubt] = append(doubted[doubt], name)
 		}
 	}
-	for _, doubt := range slices.Sorted(maps.Keys(doubted)) {
-		readers := (&buildtree.Findings{}).List(slices.Compact(doubted[doubt]))
-		warnings = append(warnings, fmt.Sprintf("%s, so the order may be wrong for %s", doubt, readers))
+	abridged := &buildtree.Findings{}
+	lines := xslices.Map(slices.Sorted(maps.Keys(doubted)), func(doubt string) string {
+		return fmt.Sprintf("%s (in %s)", doubt, abridged.List(slices.Compact(doubted[doubt])))
+	})
+	if len(lines) > 0 {
+		warnings = append(warnings, "the order may be wrong, because some dependencies are unknown:"+abridged.Lines(lines))
 	}
 	return inOrder(names, after), after, warnings
 }

@@ -60,6 +60,7 @@ type owners struct {
 
 	isDeployed       map[string]bool
 	hasDeployedBelow map[string]bool
+	isFragment       map[string]bool // others link to its configuration, and it is not deployed
 }
 
 func newOwners(w *workspace) owners {
@@ -80,12 +81,18 @@ func newOwners(w *workspace) owners {
 	return o
 }
 
-func (o owners) noteDeployed(w *workspace) {
+// noteDeployed completes the owners. isLinked has the configuration files that others link to, relative to the workspace.
+func (o *owners) noteDeployed(w *workspace, isLinked map[string]bool) {
 	for _, d := range w.deployed {
 		o.isDeployed[w.path(d.name)] = true
 		for dir := range parents(w.path(d.name)) {
 			o.hasDeployedBelow[dir] = true
 		}
+	}
+	o.isFragment = map[string]bool{}
+	for name := range isLinked {
+		dir := w.path(path.Dir(name))
+		o.isFragment[dir] = !o.isDeployed[dir]
 	}
 }
 
@@ -108,11 +115,11 @@ func (o owners) nearest(file string) string {
 }
 
 // of returns the owner of a file, or "". A directory with deployed ones below it owns only its configuration, because a script may pass
-// live/common.tfvars to all of those.
+// live/common.tfvars to all of those. So does a fragment, for the directories that link to it.
 func (o owners) of(file string) string {
 	dir, name := o.nearest(file), path.Base(file)
 	isLoaded := definesDirectory(name) || name == buildtree.DependencyLock || o.isDeployed[dir] && filekind.IsAutoLoaded(name)
-	if o.hasDeployedBelow[dir] && (path.Dir(file) != dir || !isLoaded) {
+	if isShared := o.hasDeployedBelow[dir] || o.isFragment[dir]; isShared && (path.Dir(file) != dir || !isLoaded) {
 		return ""
 	}
 	return dir

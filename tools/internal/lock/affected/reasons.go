@@ -83,7 +83,8 @@ func above(byDir map[string]string, dir string) string {
 func (w *workspace) deleted(ctx context.Context) (dirs []string) {
 	hasBackend := func(dir string) bool {
 		return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
-			return filekind.IsUnitFile(name) || definesDirectory(name) && config.BackendInText(changeset.ReadText(path.Join(dir, name))) != ""
+			file := path.Join(dir, name)
+			return filekind.IsUnitFile(name) || definesDirectory(name) && config.BackendInText(file, changeset.ReadText(file)) != ""
 		})
 	}
 	for _, file := range changeset.Below(w.changes.Changed, w.top) {
@@ -92,7 +93,7 @@ func (w *workspace) deleted(ctx context.Context) (dirs []string) {
 			continue
 		}
 		wasUnit := w.changes.Status[file] == git.Deleted && !filekind.IsConfiguration(name, provider.OpenTofu) && !w.owners.hasDeployedBelow[dir]
-		if wasUnit || config.BackendInText(w.changes.OldText(ctx, file)) != "" && !hasBackend(dir) {
+		if wasUnit || config.BackendInText(file, w.changes.OldText(ctx, file)) != "" && !hasBackend(dir) {
 			dirs = append(dirs, w.relative(dir))
 		}
 	}

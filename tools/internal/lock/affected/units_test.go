@@ -73,6 +73,21 @@ func TestUncomputableUnits(t *testing.T) {
 	)
 }
 
+func TestUnitsThatNeverRun(t *testing.T) {
+	t.Parallel()
+	exclude := func(condition string) string { return "exclude {\n  if = " + condition + "\n  actions = [\"all\"]\n}" }
+	r := newRepository(t, texts{
+		"module/main.tf": "", "env/terragrunt.hcl": unit("../../module"), "env/.terraform.lock.hcl": "",
+		"env/app/terragrunt.hcl":  "include {\n  path = find_in_parent_folders()\n}\ninputs = { notes = \"NOTES.md\" }\n",
+		"settings/terragrunt.hcl": "locals {}", "catalog/terragrunt.hcl": unit("../module", "inputs = { a = values.a }"),
+		"module/.boilerplate/terragrunt.hcl": "{{ .source }}", "skipped/terragrunt.hcl": unit("../module", "skip = true"),
+		"excluded/terragrunt.hcl": unit("../module", exclude("true")), "flagged/terragrunt.hcl": unit("../module", exclude("feature.a.value")),
+	})
+	r.git("add", "-f", "env")
+	r.commit()
+	r.expect(edit{"module/main.tf", "env/app flagged"}, edit{"env/app/NOTES.md", "env/app"})
+}
+
 func TestStatesOfUnits(t *testing.T) {
 	t.Parallel()
 	const root = "remote_state {\n  backend = \"s3\"\n  config = { bucket = \"states\", key = path_relative_to_include() }\n}\n"

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zclconf/go-cty/cty"
+
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/hclfile"
@@ -18,6 +20,8 @@ import (
 type optionalValues struct {
 	isSet  map[string]bool // by the name of a variable
 	upward []string        // the paths in them, which start from the root module
+
+	backends []map[string]cty.Value // the settings in each file for -backend-config, such as prod.tfbackend or backend.hcl
 }
 
 // readOptionalValues returns them by the nearest directory with a configuration above the files, or else by "".
@@ -25,8 +29,9 @@ func (w *workspace) readOptionalValues() map[string]optionalValues {
 	all := map[string]optionalValues{}
 	for _, d := range w.Tree.All {
 		for _, name := range d.Files {
-			isValues := strings.HasSuffix(name, ".tfvars") || strings.HasSuffix(name, ".tfvars.json")
-			if isLoaded := filekind.IsAutoLoaded(name) && w.owners.isConfigured[w.path(d.Path)]; !isValues || isLoaded {
+			isLoaded := definesDirectory(name) || filekind.IsAutoLoaded(name) && w.owners.isConfigured[w.path(d.Path)]
+			isBackend := strings.Contains(path.Base(d.Path)+name, "backend") && slices.Contains(backendExtensions, path.Ext(name))
+			if isLoaded || !isBackend && !holdsValues(name) {
 				continue
 			}
 			file := w.path(path.Join(d.Path, name))
@@ -35,14 +40,27 @@ func (w *workspace) readOptionalValues() map[string]optionalValues {
 			if v.isSet == nil {
 				v.isSet = map[string]bool{}
 			}
-			for variable := range hclfile.ReadValues(file) {
-				v.isSet[variable] = true
+			values := hclfile.ReadValues(file)
+			if isBackend {
+				v.backends = append(v.backends, values)
 			}
-			v.upward = xslices.AppendNew(v.upward, config.UpwardPaths(changeset.ReadText(file))...)
+			if strings.Contains(name, ".tfvars") {
+				for variable := range values {
+					v.isSet[variable] = true
+				}
+				v.upward = xslices.AppendNew(v.upward, config.UpwardPaths(changeset.ReadText(file))...)
+			}
 			all[owner] = v
 		}
 	}
 	return all
+}
+
+var backendExtensions = []string{".tfbackend", ".hcl", ".conf", ".config", ".tfvars"}
+
+// holdsValues reports whether a file has the name of one for -var-file or -backend-config.
+func holdsValues(name string) bool {
+	return slices.Contains([]string{".tfvars", ".tfbackend"}, path.Ext(strings.TrimSuffix(name, ".json")))
 }
 
 // optionalFor returns those in and above a directory, and those that belong to none.
@@ -57,6 +75,13 @@ func (w *workspace) inputsOfModule(name string) config.Inputs {
 	inputs.IsUncertain = func(variable string) bool {
 		return slices.ContainsFunc(optional, func(v optionalValues) bool { return v.isSet[variable] })
 	}
+	return inputs
+}
+
+// inputsOfUnit is inputsOfModule for a unit. Its configuration names the files of other directories that it uses.
+func (w *workspace) inputsOfUnit(name string) config.Inputs {
+	inputs := w.inputsOfShell(name)
+	inputs.IsUncertain = func(variable string) bool { return w.optional[w.path(name)].isSet[variable] }
 	return inputs
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/zclconf/go-cty/cty"
 
@@ -45,8 +46,11 @@ func Deployments(
 	if err != nil {
 		return nil, nil, err
 	}
-	runs := map[string]bool{}
+	runs, isIncluded := map[string]bool{}, map[string]bool{}
 	for _, u := range c.units {
+		for _, file := range c.evaluated[u.Path].Includes {
+			isIncluded[file] = true
+		}
 		if u.generated != nil && u.generated.templateRuns {
 			runs[u.generated.template.Path] = true
 		}
@@ -54,7 +58,9 @@ func Deployments(
 	var jobs []config.Job
 	for _, u := range c.units {
 		isStack := u.generated != nil && u.generated.Remote != nil && u.generated.Remote.File == filekind.StackFile
-		if isStack || !isDeployed(u.Directory, u.file) || c.isOnlyTemplate(u) && !runs[u.Path] {
+		isParent := isIncluded[t.Abs(u.UnitFile())] && hasUnitsBelow(u.Directory) // even with a stray .terraform.lock.hcl
+		isTemplate := c.isOnlyTemplate(u) && !runs[u.Path] || slices.Contains(strings.Split(u.Path, "/"), scaffoldDir)
+		if isStack || isParent || isTemplate || !c.canPlan(u) {
 			continue
 		}
 		d := c.deployment(t, u)
@@ -64,6 +70,20 @@ func Deployments(
 		all[i].Read = read
 	}
 	return append(all, c.incompleteStacks(t)...), c.stacks.isTemplate, c.ignored.err
+}
+
+// scaffoldDir has the templates of `terragrunt scaffold`.
+const scaffoldDir = ".boilerplate"
+
+// canPlan is false for a unit that is known to be excluded, to lack its values, or to have no configuration for Terraform.
+func (c collected) canPlan(u *unit) bool {
+	e, isEvaluated := c.evaluated[u.Path]
+	if !isEvaluated {
+		return isDeployed(u.Directory, u.file)
+	}
+	generatesCode := slices.ContainsFunc(e.Generated, func(g terragrunt.Generated) bool { return g.Contents.File != "" })
+	hasCode := e.Source != (terragrunt.Value{}) || e.Unread.IsSet() || len(u.Configuration) > 0 || generatesCode
+	return hasCode && !e.Trace.IsExcluded && (u.generated != nil || !e.Trace.NeedsValues)
 }
 
 // isOnlyTemplate is runsOnlyAsCopy, except that a unit whose remote template is not locked yet runs all the same.
