@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"regexp"
 	"slices"
@@ -25,17 +26,19 @@ func TestWorkflowsWithAct(t *testing.T) {
 		pipeline := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read("../../docs/integrations/github-actions.md"))[1]
 		f.write(f.top+"/repository", files{
 			"ci/plan":                       "#!/bin/bash\necho plan $1 >>$FORGE/events\n[[ -z $PLAN_KEY ]] || echo $PLAN_KEY >plans.enc\n",
-			"ci/apply":                      "#!/bin/bash\necho apply $(<plans.enc) $PLAN_KEY >>$FORGE/events\n",
+			"ci/apply":                      "#!/bin/bash\necho apply $(<plans.enc) $PLAN_KEY >>$FORGE/events\nexit $APPLY_CODE\n",
 			archiveDir + "/bin/with_mirror": "#!/bin/bash\nexec \"${@:2}\"\n",
 		})
 		f.sh("cd repository; chmod +x ci/* .rules_tf_mirror/bin/*; git add .; git commit -qm pipeline")
 		const (
 			withGo = "go 1.26.3"
+			manual = "workflow_dispatch"
 			check  = "bazel run --lockfile_mode=error" + checkEvent
 		)
 		fromCache := []string{shortMirrorEvent, "terraform from cache"}
 		fallback := []string{fallbackEvent, "terraform from bazel"}
 		export := []string{shortCheckEvent, shortMirrorEvent}
+		plan, apply := []string{"go ", "plan applied"}, []string{"go ", "apply key key"}
 		exportFull := []string{withGo, check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle --", bundleEvent}
 		full := strings.Replace(matrix, "bundle: true", "bundle: full, repository-cache: ~/own", 1)
 		planWith := func(workflow, variable string) string {
@@ -43,16 +46,23 @@ func TestWorkflowsWithAct(t *testing.T) {
 		}
 		withoutCache := slices.Concat(export, []string{withGo}, fallback)
 		for _, c := range []struct {
-			name, workflow, variable       string
-			isPush, fails, restoresNothing bool
-			want                           []string
+			name, workflow, variable string
+			event, approvedRun       string // by default, the event is a pull request
+			fails, restoresNothing   bool
+			want                     []string
 		}{
 			{name: "failed check", workflow: matrix, variable: "FAILING=--check", fails: true, want: []string{withGo, check}},
 			{name: "first job", workflow: single, want: slices.Concat([]string{withGo, check, fillEvent, "save"}, fromCache)},
 			{name: "pull request", workflow: pipeline, want: []string{shortCheckEvent, shortMirrorEvent, "plan main"}},
+			{name: "merge", workflow: pipeline, event: "push", variable: "GITHUB_RUN_ID=7", want: slices.Concat(export, plan)},
+			{name: "manual plan", workflow: pipeline, event: manual, variable: "GITHUB_RUN_ID=8", want: slices.Concat(export, plan)},
 			{
-				name: "merge", workflow: pipeline, isPush: true,
-				want: []string{shortCheckEvent, shortMirrorEvent, "go ", "plan applied", "go ", "apply key key"},
+				name: "approval, after which a directory waits", workflow: pipeline, event: manual, approvedRun: "7", variable: "APPLY_CODE=10",
+				want: slices.Concat(export, apply, plan),
+			},
+			{
+				name: "failed apply", workflow: pipeline, event: manual, approvedRun: "8", variable: "APPLY_CODE=1", fails: true,
+				want: slices.Concat(export, apply),
 			},
 			{
 				name: "own cache", restoresNothing: true,
@@ -79,11 +89,7 @@ func TestWorkflowsWithAct(t *testing.T) {
 				workflow: strings.Replace(matrix, "@v7\n      - uses:", "@v7\n      - run: echo >>infra/MODULE.bazel\n      - uses:", 1),
 			},
 		} {
-			event := "pull_request"
-			if c.isPush {
-				event = "push"
-			}
-			log, err := f.act(act, event, c.workflow, c.variable)
+			log, err := f.act(act, cmp.Or(c.event, "pull_request"), c.approvedRun, c.workflow, c.variable)
 			f.equal(c.name+" fails", c.fails, err != nil)
 			f.sh("touch events; sed -i 's| /.*/bundle$||' events")
 			f.equal(c.name+" restores nothing", c.restoresNothing, len(f.take("restores")) == 0)
@@ -96,10 +102,10 @@ func TestWorkflowsWithAct(t *testing.T) {
 }
 
 // act runs a workflow for an event on this host, with one job of its matrix. It uses neither Docker nor a server.
-func (f forge) act(program, event, workflow, variable string) ([]byte, error) {
+func (f forge) act(program, event, approvedRun, workflow, variable string) ([]byte, error) {
 	f.write(f.top, files{
 		"workflow.yaml": strings.ReplaceAll(workflow, "./"+archiveDir, "./infra/"+archiveDir),
-		"event.json": `{"repository": {"default_branch": "main"}, "` + event + `":
+		"event.json": `{"repository": {"default_branch": "main"}, "inputs": {"run": "` + approvedRun + `"}, "` + event + `":
 			{"base": {"ref": "main"}, "head": {"repo": {"full_name": "acme/infra"}}}}`,
 	})
 	cmd := f.command(program, event, "--workflows=workflow.yaml", "--eventpath=event.json", "--matrix=dir:live/dev",

@@ -1,0 +1,137 @@
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
+)
+
+const (
+	pipelinePage    = "integrations/ci.md"
+	manualsScripts  = "docs/integrations/ci"
+	scriptsAsCopied = "tests/e2e/testdata/copied-pipeline" // from the manual of 0c7277b6; never edit them
+)
+
+// writePipeline replaces the directory ci of a repository with the scripts in a directory of this checkout.
+func writePipeline(t *testing.T, repository, scripts string) {
+	for _, tool := range []string{"jq", "openssl"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skip("the pipeline needs " + tool)
+		}
+	}
+	run(t, repository, nil, "sh", "-ec", "rm -rf ci; mkdir ci")
+	entries, err := os.ReadDir(filepath.Join(moduleDir, scripts))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range entries {
+		testtools.WriteScript(t, filepath.Join(repository, "ci", entry.Name()), string(readFile(t, moduleDir, scripts, entry.Name())))
+	}
+}
+
+func TestManualShowsPipelineScripts(t *testing.T) {
+	t.Parallel()
+	page := string(readFile(t, moduleDir, "docs", pipelinePage))
+	for _, name := range []string{"plan", "apply"} {
+		if !strings.Contains(page, "```bash\n"+string(readFile(t, moduleDir, manualsScripts, name))+"```\n") {
+			t.Errorf("docs/%s does not show the text of %s/%s", pipelinePage, manualsScripts, name)
+		}
+	}
+}
+
+// pipelineFixture has a repository with stand-ins for the short commands. tflock lists the directories in $LISTED, or three without a
+// base, and adds the members in $MORE to the last. Each plan writes the same file into a shared module, and its apply needs its own.
+// The plan of $OUTPUTS changes an output. The command in $FAILING fails. The Terraform on PATH must never run.
+const pipelineFixture = `
+git init --quiet --bare ../origin
+git init --quiet --initial-branch=main
+git remote add origin ../origin
+mkdir -p .rules_tf_mirror/bin ../bin live/{net,app,'web site'} modules/fn
+for dir in live/* modules/*; do echo "# $dir" >"$dir/main.tf"; done
+echo plans.enc >.gitignore
+cat >.rules_tf_mirror/bin/tflock <<'END'
+#!/bin/bash
+[[ $FAILING != tflock ]] || exit 1
+[[ ${*: -1} != --base= ]] || LISTED='net,app,web site'
+jq -n --arg listed "$LISTED" --argjson more "{$MORE}" '
+  {"net": [], "app": ["live/net"], "web site": ["live/app"]} as $after
+  | $listed | split(",")
+  | map({directory: "live/\(.)", program: "terraform", backend: "s3", after: $after[.], targets: [], stack: ""})
+  | {directories: (.[:-1] + (.[-1:] | map(. + $more)))}'
+END
+cat >.rules_tf_mirror/bin/terraform <<'END'
+#!/bin/bash -e
+name=${PWD##*/} plan=${*: -1} zip=../../modules/fn/code.zip
+[[ "$1 $name" != "$FAILING" ]]
+cat >/dev/null # must not swallow the list of directories
+case $1 in
+  plan) sleep 0.02; echo "secret of $name" | tee "${plan#-out=}" >$zip ;;
+  show) [[ $name == "$OUTPUTS" ]] && action=update || action=no-op; echo '{"output_changes": {"id": {"actions": ["'$action'"]}}}' ;;
+  apply) grep -q "secret of $name" "$plan"; cmp "$plan" $zip; echo "$name" >>../../../applied ;;
+esac
+END
+printf '#!/bin/sh\necho plain >>"%s"\n' "$PWD/../applied" | tee ../bin/terraform >../bin/terragrunt
+chmod +x .rules_tf_mirror/bin/* ../bin/*
+`
+
+// pipelinePrelude prints the exit code of a script that fails, and the directories that were applied.
+const pipelinePrelude = `
+PATH=$PWD/../bin:$PATH
+export PLAN_KEY=made-up LISTED=
+merge() { git add --all; git commit -q --allow-empty -m a; git push -q origin main; }
+plan() { git clean -dfxq --exclude=plans.enc; git fetch -q --prune; ci/plan applied >&2 || echo "plan: $?"; }
+apply() { git clean -dfxq --exclude=plans.enc; : >../applied; ci/apply >&2 || echo "apply: $?" >>../applied; cat ../applied; }
+saved() { [[ ! -e plans.enc ]] || echo saved; }
+`
+
+// The manual's scripts apply exactly the plans of the latest commit, and exit with 0 only if no directory is left. Each case continues
+// the one before it. TestPipeline has the real programs.
+func TestPipelineScripts(t *testing.T) {
+	t.Parallel()
+	top := t.TempDir()
+	dir := filepath.Join(top, "checkout")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	writePipeline(t, dir, manualsScripts)
+	sh := func(script string) string {
+		return strings.Join(strings.Fields(run(t, dir, isolate.Environ(top), "bash", "-ec", pipelinePrelude+script)), " ")
+	}
+	sh(pipelineFixture + "merge")
+
+	const all, refused = "net app web site", "plan: 1"
+	for _, c := range []struct{ name, script, want string }{
+		{"the first run", "plan; if grep -q secret plans.enc; then exit 1; fi; apply", all},
+		{"no change", "plan; saved", ""},
+		{"a pull request", "LISTED=net ci/plan main >&2; saved", ""},
+		{"no key", "LISTED=net PLAN_KEY= plan; saved", refused},
+		{"a failed list", "FAILING=tflock plan; saved", refused},
+		{"a failed plan", "LISTED=net,app FAILING='plan app' plan; saved", refused},
+		{"unknown outputs", "LISTED=net,app FAILING='show net' plan; saved", refused},
+		{"a local state", `LISTED=net,app MORE='"backend": "local"' plan; saved`, refused},
+		{"an unknown backend", `LISTED=net,app MORE='"backend": "unknown"' plan; saved`, refused},
+		{"a root target", `LISTED=net,app MORE='"targets": ["//live/app"]' plan; saved`, refused},
+		{"a program without a short command", `LISTED=net,app MORE='"program": "terragrunt"' plan; saved`, "plan: 127"},
+		{"a cloud block", `LISTED=net MORE='"backend": "cloud"' plan; apply`, "net"},
+
+		{"a newer merge", "LISTED=net plan; merge; git checkout -q HEAD~; apply; git checkout -q main", "apply: 1"},
+		{"its checkout, as after a manual start", "apply", "apply: 1"},
+		{"another key", "LISTED=net,app plan; [[ $(PLAN_KEY=other apply) == 'apply: '* ]]", ""},
+		{"a failed init", "FAILING='init app' apply", "apply: 1"},
+		{"a failed apply", "FAILING='apply app' apply", "net apply: 1"},
+		{"the run after it", "plan; apply", all},
+
+		{"an output without a reader", "merge; LISTED=net,app OUTPUTS=app plan; apply", "net app"},
+		{"an output with two readers in a row", "merge; LISTED='net,app,web site' OUTPUTS=net plan; apply", "net apply: 10"},
+		{"the next round", "plan; apply; git fetch -q; git rev-list origin/applied..HEAD", all},
+	} {
+		if got := sh(c.script); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
