@@ -29,7 +29,8 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 	if r.LacksReleases {
 		warnings = append(warnings, fmt.Sprintf("Versions of %s were not compared by directory. The log says why.", tool))
 	}
-	hasChanges := slices.ContainsFunc(r.Diff, func(c resolution.Change) bool { return !c.IsUnused })
+	edits := describeEdits(r.PinEdits, "edit of", tool)
+	hasChanges := len(edits) > 0 || slices.ContainsFunc(r.Diff, func(c resolution.Change) bool { return !c.IsUnused })
 	if name == "" || !hasChanges && len(warnings) == 0 || isForgotten {
 		return nil
 	}
@@ -48,7 +49,7 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(withLinks(summaryText(slices.Concat(warnings, lines)), comparisonLinks(shown, tool)))
+	_, err = file.Write(withLinks(summaryText(slices.Concat(warnings, edits, lines)), comparisonLinks(shown, tool)))
 	return errors.Join(err, file.Close())
 }
 

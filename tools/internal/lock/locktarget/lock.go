@@ -25,8 +25,8 @@ type LockOptions struct {
 	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
 	Edit            bool // rewrite the refs and constraints that prevent the Upgrade; see lock_edit.go
 
-	tags   map[string]string                                  // as in pinedit.Request
-	review func(*pin.Catalog, choice, *verifier.Report) error // may stop a run before it writes; nil without Edit
+	tags   map[string]string                     // as in pinedit.Request
+	review func(*pin.Catalog, *lockResult) error // may stop a run before it writes; nil without Edit
 
 	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 	dir    string            // the working directory, relative to the workspace
@@ -73,7 +73,7 @@ func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 	defer v.Close()
 	result, err := verifyForLock(ctx, &g, &v, catalog, asked)
 	if err == nil && o.review != nil {
-		err = o.review(catalog, result.final, result.verified)
+		err = o.review(catalog, &result)
 	}
 	if err != nil {
 		return nil, err

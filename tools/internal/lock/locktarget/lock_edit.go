@@ -120,6 +120,18 @@ func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
 	if err := verifyWanted(ctx, g, editor); err != nil {
 		return nil, err
 	}
+	o.review = func(catalog *pin.Catalog, result *lockResult) error {
+		if !o.DryRun && editor.Review(trialOf(catalog, result.final, result.verified)) {
+			return errEditsChanged
+		}
+		editor.ForgetReplaced(result.left)
+		refusals := editor.Refusals()
+		result.left = slices.DeleteFunc(result.left, func(h pin.Hold) bool { // the editor knows better why a promotion leaves these
+			isSame := func(r pinedit.Refusal) bool { return r.Source == h.Source && r.Dir == h.Dir }
+			return o.DryRun && editor.Cures(h.Source, h.Dir) || slices.ContainsFunc(refusals, isSame)
+		})
+		return nil
+	}
 	var report *LockReport
 	if o.DryRun {
 		report, err = o.forEdits(editor).lockReserved(ctx)
@@ -151,12 +163,6 @@ var errEditsChanged = errors.New("the review has changed the edits")
 
 // tryEdits locks with as many edits as pass their review. The report is nil if nothing is locked.
 func (o LockOptions) tryEdits(ctx context.Context, editor *pinedit.Editor) (*LockReport, error) {
-	o.review = func(catalog *pin.Catalog, final choice, verified *verifier.Report) error {
-		if editor.Review(trialOf(catalog, final, verified)) {
-			return errEditsChanged
-		}
-		return nil
-	}
 	for ; ctx.Err() == nil; o = o.quietly() {
 		if err := editor.Write(o.AfterWrite); err != nil {
 			return nil, err
@@ -220,7 +226,7 @@ func withRefusals(err error, refusals []pinedit.Refusal) error {
 	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
 }
 
-// addEdits lists the edits, and the refusals in place of what a promotion says about the same source and directory.
+// addEdits lists the edits, and what is refused.
 func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
 	r.PinEdits = editor.Edits()
 	if g.DryRun {
@@ -228,21 +234,7 @@ func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
 	}
 	r.Written = slices.Concat(distinct(xslices.Map(r.PinEdits, func(edit pinedit.Edit) string { return g.abs(edit.File) })), r.Written)
 	r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return note == idleUpgradeNote })
-	refusals, ordinary := editor.Refusals(), r.HeldBack
-	r.HeldBack = nil
-	for _, h := range ordinary {
-		dirs := slices.DeleteFunc(slices.Clone(h.Dirs), func(dir string) bool {
-			isSame := func(other pinedit.Refusal) bool {
-				return module.Shown(other.Source) == h.Source && other.Dir == dir && !other.IsBeyond
-			}
-			return g.DryRun && editor.Cures(h.Source, dir) || slices.ContainsFunc(refusals, isSame)
-		})
-		if len(dirs) > 0 || len(h.Dirs) == 0 {
-			h.Dirs = dirs
-			r.HeldBack = append(r.HeldBack, h)
-		}
-	}
-	for _, refusal := range refusals {
+	for _, refusal := range editor.Refusals() {
 		r.addRefusal(refusal)
 	}
 }
@@ -260,6 +252,8 @@ func (r *LockReport) addRefusal(refusal pinedit.Refusal) {
 		}
 	} else if refusal.IsProblem {
 		r.Problems = xslices.AppendNew(r.Problems, refusal.Place+" is not edited: "+refusal.Reason)
+	} else if !refusal.IsBeyond {
+		r.Warnings = xslices.AppendNew(r.Warnings, "some refs or constraints are not edited; the report says where and why")
 	}
 	r.hold(held)
 }

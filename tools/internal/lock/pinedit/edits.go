@@ -3,6 +3,7 @@ package pinedit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -14,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -53,7 +55,8 @@ type Refusal struct {
 	IsBeyond        bool  // an upgrade leaves this release out on purpose
 	IsProblem       bool  // it fails the run, because --upgrade names what is refused
 
-	consumer *pin.Consumer
+	change      change
+	isInherited bool // the requirement is inside a remote module or template
 }
 
 // change is a requirement with its wish.
@@ -120,20 +123,18 @@ func (e *Editor) noteLeft(c change) {
 	}
 	if c.beyond != "" {
 		c.version = c.beyond
-		reason := fmt.Sprintf("this release may be incompatible. To take it, add --upgrade=%s:%s", e.shortName(c.requirement), c.beyond)
+		flag := "--upgrade=" + pin.Short(c.Source, e.Plan.Now.Tool) + ":" + c.beyond // a valid source holds no secret
+		reason := "this release may be incompatible. To take it, name it: " + shell.Word(flag)
 		e.refusals = append(e.refusals, e.refusalOf(c, Refusal{Reason: reason, IsBeyond: true}))
 	}
 }
 
-func (e *Editor) shortName(r requirement) string {
-	return module.Shown(pin.Short(r.Source, e.Plan.Now.Tool))
-}
-
 // refusalOf completes a refusal, which has its cause.
 func (e *Editor) refusalOf(c change, r Refusal) Refusal {
-	r.consumer, r.Source, r.Version, r.Dir = c.consumer, c.Source, c.version, c.consumer.LockDir()
+	r.change, r.Source, r.Version, r.Dir = c, c.Source, c.version, c.consumer.LockDir()
 	r.Place = fmt.Sprintf("%s:%d", c.file, c.line)
-	if found, err := e.literals.of(c.requirement); err == nil {
+	found, err := e.literals.of(c.requirement)
+	if r.isInherited = errors.Is(err, errRemote); err == nil {
 		r.Place = fmt.Sprintf("%s:%d", fsutil.Relative(e.Plan.Dir, found.file), found.line)
 	}
 	if c.git.IsGit() { // a promotion lists the ref that stays
@@ -253,17 +254,25 @@ func (e *Editor) Refusals() []Refusal {
 	}
 	// The edit of a module or a template may replace what it contains.
 	return slices.DeleteFunc(all, func(r Refusal) bool {
-		isOfCaller := func(c change) bool { return c.consumer == r.consumer && c.Kind == pin.Module && c.text != "" }
-		isReplaced := slices.ContainsFunc(e.active(), func(edit *Edit) bool { return slices.ContainsFunc(edit.changes, isOfCaller) })
-		return isReplaced && r.Reason == errRemote.Error()
+		isOfCaller := func(c change) bool { return c.consumer == r.change.consumer && c.Kind == pin.Module && c.text != "" }
+		return r.isInherited && slices.ContainsFunc(e.active(), func(edit *Edit) bool { return slices.ContainsFunc(edit.changes, isOfCaller) })
+	})
+}
+
+// ForgetReplaced drops the refusals of providers' constraints in remote modules, unless a promotion has left that provider. Otherwise it
+// has replaced the module.
+func (e *Editor) ForgetReplaced(left []pin.Hold) {
+	e.refusals = slices.DeleteFunc(e.refusals, func(r Refusal) bool {
+		isLeft := slices.ContainsFunc(left, func(h pin.Hold) bool { return h.Source == r.Source && h.Dir == r.Dir })
+		return r.change.isRemote && r.change.Kind == pin.Provider && len(e.Plan.Upgrade.Like) > 0 && !isLeft
 	})
 }
 
 // Cures reports whether an edit removes the reason why a promotion leaves a source in a directory.
-func (e *Editor) Cures(shownSource, dir string) bool {
+func (e *Editor) Cures(source, dir string) bool {
 	return slices.ContainsFunc(e.active(), func(edit *Edit) bool {
 		return slices.ContainsFunc(edit.changes, func(c change) bool {
-			return c.text != "" && c.consumer.LockDir() == dir && module.Shown(e.refusalOf(c, Refusal{}).Source) == shownSource
+			return c.text != "" && c.consumer.LockDir() == dir && e.refusalOf(c, Refusal{}).Source == source
 		})
 	})
 }

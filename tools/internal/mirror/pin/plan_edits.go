@@ -53,8 +53,13 @@ func (c *Catalog) Objections(p *Plan, verified fact.Facts, consumer *Consumer) (
 	}
 	for _, use := range p.Versions[consumer] {
 		o := Objection{Source: use.Source, Reason: h.whyUnwanted(consumer, use)}
-		if use.Kind == Provider && (use.hasFailed || use.Version != use.Old) {
-			o.Err = cmp.Or(c.failure(use, use.Version), c.failure(Use{Requirement: use.joint}, ""))
+		if use.hasFailed {
+			o.Err = cmp.Or(c.failure(use, use.joint.Exact()), c.failure(Use{Requirement: use.joint}, ""))
+		} else if use.Kind == Provider && use.Version != use.Old {
+			o.Err = c.failure(use, use.Version)
+		}
+		if use.hasFailed && o.Err == nil {
+			o.Reason = Short(use.Source, p.Now.Tool) + " cannot be locked"
 		}
 		if o.Err != nil || o.Reason != "" {
 			all = append(all, o)
