@@ -2,9 +2,7 @@ package modinstall
 
 import (
 	"context"
-	"maps"
 	"path/filepath"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -13,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/copies/inplace"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // UnknownContent stands in a stamp for a file that may not be the package's. It matches no file, so a replacement sets that file aside.
@@ -27,36 +26,51 @@ func (d *directory) isDownload(key string) bool {
 // withDownload returns the stamp of a copy that is about to be replaced. It adds the files of the tool's download, or fileset() would find
 // a data file that the locked package lacks. After a change of the source or version, or without a record, that is every file: the tool
 // would delete them all.
-func (d *directory) withDownload(ctx context.Context, wanted config.ModuleEntry, pkg *stage.RemoteModule) moduleStamp {
+//
+// untouched says of those files whether nothing shows an edit. They are set aside all the same, but that they differ from another release
+// is no reason for a warning.
+func (d *directory) withDownload(
+	ctx context.Context, wanted config.ModuleEntry, pkg *stage.RemoteModule,
+) (_ moduleStamp, untouched inplace.Clone) {
 	if found, isStamped := d.stamps[wanted.Key]; isStamped && !d.isDownload(wanted.Key) {
-		return found
+		return found, nil
 	}
-	var names []string
 	if old := d.old[wanted.Key]; old.Source != wanted.Source || old.Version != wanted.Version {
-		names = fsutil.ListFiles(d.packageDir(wanted.Key))
+		untouched = xslices.Set(fsutil.ListFiles(d.packageDir(wanted.Key)))
 	} else if pkg.Package.Commit != "" {
-		names = d.committedFiles(ctx, wanted.Key, pkg)
+		untouched = d.committedFiles(ctx, wanted.Key, pkg)
 	}
 	files := inplace.Files{}
-	for _, name := range names {
+	for name := range untouched {
 		files[name] = UnknownContent
 	}
-	maps.Copy(files, d.stamps[wanted.Key].Files)
-	return moduleStamp{Files: files}
+	for name, content := range d.stamps[wanted.Key].Files {
+		files[name] = content
+		delete(untouched, name) // its content is known, so it is set aside only after an edit
+	}
+	return moduleStamp{Files: files}, untouched
 }
 
-// committedFiles lists the commit that the tool has downloaded for a call. Of several calls of one package, only the first gets a .git.
-func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) (names []string) {
+// committedFiles reads the commit that the tool has downloaded for a call. Of several calls of one package, only the first gets a .git.
+// The others have copies of that clone, so their files are compared with its files.
+func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) inplace.Clone {
 	if clone := inplace.ReadClone(ctx, d.packageDir(key)); clone != nil {
-		return slices.Collect(maps.Keys(clone))
+		return clone
 	}
+	files, own := inplace.Clone{}, inplace.Fingerprint(d.packageDir(key))
 	for _, other := range d.found {
 		source, err := module.ParseSource(other.Source, d.locked.tool)
-		if err == nil && source.Package == module.WithoutCommit(pkg.Source) && other.Version == pkg.Version {
-			names = slices.AppendSeq(names, maps.Keys(inplace.ReadClone(ctx, d.packageDir(other.Key))))
+		if err != nil || source.Package != module.WithoutCommit(pkg.Source) || other.Version != pkg.Version {
+			continue
+		}
+		if clone := inplace.ReadClone(ctx, d.packageDir(other.Key)); clone != nil {
+			original := inplace.Fingerprint(d.packageDir(other.Key))
+			for name, isUnchanged := range clone {
+				files[name] = files[name] || isUnchanged && own[name] == original[name]
+			}
 		}
 	}
-	return names
+	return files
 }
 
 // noteTrial comes before a package replaces the copy of a call, which may be the tool's clone of another ref.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,28 @@ func TestDataFilesOfADownloadAreSetAside(t *testing.T) {
 		}
 		b.serve(0, "init")
 	})
+}
+
+func TestOnlyAnEditedDownloadIsWarnedOf(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	m := b.Host(b.Tool.DefaultHost()).Module(net)
+	m.Version("1.0.0", "").Archive(registry.Files{"main.tf": "# old"}.TarGz(), 0)
+	repo := b.Host("git.acme.dev").Repository("infra/base")
+	repo.Branch("main", repo.Commit(registry.Files{"main.tf": "# old"}))
+	branch := "git::" + repo.URL() + "?ref=main"
+	b.write("main.tf", call("version", net, "")+call("first", branch, "")+call("second", branch, "")+call("third", branch, ""))
+	b.bare("init")
+	b.write(".terraform/modules/third/main.tf", "# edited")
+
+	m.Version("1.1.0", "").Archive(registry.Files{"main.tf": "# new"}.TarGz(), 0)
+	repo.Branch("main", repo.Commit(registry.Files{"main.tf": "# new"}))
+	b.lock(net, branch)
+	if got := b.refresh().Warnings; len(got) != 1 || !strings.Contains(got[0], "third") {
+		t.Errorf("the warnings are %q, want one about third", got)
+	}
+	for _, key := range []string{"version", "first", "second", "third"} {
+		b.wantFile(key+"/main.tf", "# new")
+	}
 }
 
 // The package of a directory's own commit has another name than the source of its calls, only one of which has a .git.

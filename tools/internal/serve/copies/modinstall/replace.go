@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // batch has the copies that are replaced together. A hundred calls may lead into one repository of modules, and each stamp lists all of
@@ -35,6 +36,8 @@ type replacement struct {
 	pkg      fact.ModulePackage
 	name     string      // of the package, for people
 	previous moduleStamp // without its files
+
+	untouched inplace.Clone // see withDownload
 
 	// These are set only for a TargetRun.
 
@@ -63,7 +66,7 @@ func (d *directory) enqueue(
 	if err := d.unlink(record.Key); err != nil {
 		return err
 	}
-	found := d.withDownload(ctx, record, pkg)
+	found, untouched := d.withDownload(ctx, record, pkg)
 	if err := d.checkUnused(record.Key); err != nil && d.copyOf(record.Key).IsAlteredBy(found.Files, fresh) {
 		return err
 	}
@@ -75,7 +78,9 @@ func (d *directory) enqueue(
 		Source: d.old[record.Key].Source, Version: d.old[record.Key].Version, Commit: found.Commit, Content: found.Content,
 		SetAside: found.SetAside,
 	}
-	b.replacements = append(b.replacements, replacement{call: call, record: record, pkg: pkg.Package, name: d.nameOf(pkg), previous: previous})
+	b.replacements = append(b.replacements, replacement{
+		call: call, record: record, pkg: pkg.Package, name: d.nameOf(pkg), previous: previous, untouched: untouched,
+	})
 	return nil
 }
 
@@ -169,9 +174,9 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	files.IsOwn = func(name string) bool { return slices.Contains(kept, name) }
 	maps.DeleteFunc(old, func(name, _ string) bool { return files.IsOwn(name) })
 	result, err := files.Replace(old, fresh, d.asideDir(key))
-	if len(result.SetAside) > 0 {
+	if edited := xslices.Filter(result.SetAside, func(name string) bool { return !r.untouched[name] }); len(edited) > 0 {
 		d.warn("%s differed from the locked module in %s. Those files are now in %s",
-			d.show(files.Dir), printable.Few(result.SetAside), d.show(result.AsideDir))
+			d.show(files.Dir), printable.Few(edited), d.show(result.AsideDir))
 	}
 	if err != nil {
 		return err
