@@ -3,6 +3,7 @@
 load("//tf/private:advice.bzl", "lock_target_setting")
 load("//tf/private:facts.bzl", "member")
 load("//tf/private/repositories:module_repo.bzl", "module_repo")
+load(":remote_modules.bzl", "find_packages")
 load(":resolve_tools.bzl", "tool_package")
 
 visibility(["//tf/..."])
@@ -31,6 +32,7 @@ def declare_modules(config, packages, facts):
         Modules as `hub_build` takes them.
     """
     shown = []
+    not_lines = find_packages([m.call for m in config.modules if not m.call.exact], config.tool, config.default_host, facts).packages
     for name, package in sorted(packages.items()):
         package = dict(package)
         fact = package.pop("fact", None) or facts["module/package/" + name]
@@ -41,6 +43,7 @@ def declare_modules(config, packages, facts):
         settings = _SETTINGS + (_TOOL_SETTINGS if needs_tool else [])
         module_repo(
             name = repository,
+            locked_for = "" if name in not_lines else config.tool,
             package = json.encode(fact),
             package_name = name,
             request = json.encode({key: config.request[key] for key in settings if key in config.request}),

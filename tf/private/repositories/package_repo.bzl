@@ -6,6 +6,7 @@ load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "proxy_advice", "run_helper")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "ARCHIVE", "BAD_PACKAGE", "unpack")
+load(":unused.bzl", "LOCKED_FOR_ATTR", "omit_or_fail")
 
 visibility(["//tf/..."])
 
@@ -236,11 +237,15 @@ def keep_archive(repository_ctx, sha256):
 def _title(attr):
     return "provider {} {} for {}".format(attr.source, attr.version, attr.platform)
 
+def _omit_or_fail(repository_ctx, error):
+    name = "{}/{}".format(repository_ctx.attr.source, repository_ctx.attr.version)
+    return omit_or_fail(repository_ctx, name, error, ["files", "mirror", "package", "package.json"])
+
 def _package_archive_repo_impl(repository_ctx):
     package = json.decode(repository_ctx.attr.package)
     problem = _download(repository_ctx, package)
     if problem:
-        fail("{}: {}".format(_title(repository_ctx.attr), problem))
+        return _omit_or_fail(repository_ctx, "{}: {}".format(_title(repository_ctx.attr), problem))
     if repository_ctx.path(ARCHIVE).realpath.basename == ARCHIVE:  # otherwise `take_fetched` has made a link
         repository_ctx.delete("fetched")
     return keep_archive(repository_ctx, package["sha256"])
@@ -251,12 +256,12 @@ def _package_repo_impl(repository_ctx):
     title = _title(attr)
     problem = _download(repository_ctx, package)
     if problem:
-        fail("{}: {}\n{}".format(title, problem, ON_DEMAND_ADVICE))
+        return _omit_or_fail(repository_ctx, "{}: {}\n{}".format(title, problem, ON_DEMAND_ADVICE))
     host, namespace, type = attr.source.split("/")
     directory = "/".join(["mirror", attr.source, attr.version, attr.platform])
     problem = unpack(repository_ctx, directory, "terraform-provider-" + type)
     if problem:
-        fail(BAD_PACKAGE.format(title, problem) + "\n" + ON_DEMAND_ADVICE)
+        return _omit_or_fail(repository_ctx, BAD_PACKAGE.format(title, problem) + "\n" + ON_DEMAND_ADVICE)
     repository_ctx.delete("fetched")
     description = json.encode({"layout": _LAYOUT, "sha256": package["sha256"]})
     repository_ctx.file("package.json", description + "\n", executable = False)
@@ -273,6 +278,7 @@ def _package_repo_impl(repository_ctx):
 # Only what the content or an error depends on: a change of anything here fetches the package again.
 _ATTRS = {
     "lock_target": LOCK_TARGET_ATTR,
+    "locked_for": LOCKED_FOR_ATTR,
     "package": attr.string(doc = "The `package/` fact, as JSON."),
     "platform": attr.string(),
     "request": attr.string(doc = "As `fetch_request` returns it."),

@@ -32,6 +32,8 @@ def plugin_network(is_macos):
     return {"requires-network" if is_macos else "block-network": "1"}
 
 def _schema_aspect_impl(target, ctx):
+    if TfPackageInfo not in target:  # the mirror omits it
+        return []
     package = target[TfPackageInfo]
     source = "/".join([package.host, package.namespace, package.type])
     out = ctx.actions.declare_file(ctx.label.name + ".schema")

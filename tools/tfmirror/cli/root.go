@@ -136,7 +136,8 @@ func newRootCommand(env *environment) *cobra.Command {
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env))
 	addGroup(root, "Commands that rules_tf_mirror runs internally:",
 		newResolveCommand(env), newRunCommand(env), newToolCommand(env), newModuleCommand(env), newParseCommand(env),
-		newStageCommand(), newPackCommand(), newSchemaCommand(), newExtractCommand(), newUnpackCommand(), newUndoCommand(env))
+		newStageCommand(), newPackCommand(), newSchemaCommand(), newExtractCommand(), newUnpackCommand(), newUndoCommand(env),
+		newIsUnusedCommand())
 	return root
 }
 
