@@ -118,3 +118,22 @@ func TestScheduledUpgradeWithFailure(t *testing.T) {
 		}
 	}
 }
+
+// If locking leaves nothing of a bot's edit, the job fails, so that no empty pull request passes its check.
+func TestWorkflowFailsForAnUndoneEdit(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("the workflow runs in Bash")
+	}
+	for locked, passes := range map[string]bool{"old": false, "new": true} {
+		cmd := exec.CommandContext(t.Context(), "bash", "-ec", `git init -q
+			for version in old new; do
+				echo $version > locked.tfversions; git add .; git -c user.name=a -c user.email=a@example.com commit -q -m a
+			done
+			echo `+locked+` > locked.tfversions; git add .; `+scriptWith(t, "HEAD~"))
+		cmd.Dir = t.TempDir()
+		if out, err := cmd.CombinedOutput(); (err == nil) != passes {
+			t.Errorf("with the %s version: %v\n%s", locked, err, out)
+		}
+	}
+}

@@ -24,7 +24,7 @@ func (w *branchTeam) dropCall(dir string) {
 	w.commit()
 }
 
-func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
+func TestRestoredCallOfABranchGetsTheTip(t *testing.T) {
 	testtools.Long(t)
 	t.Parallel()
 	for name, away := range map[string][]string{"dev": {"dev"}, "prod": {"prod"}, "all callers": {"dev", "prod"}} {
@@ -36,9 +36,10 @@ func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
 			for _, dir := range away {
 				w.callRef(dir, "main")
 			}
-			w.expectMentions(w.lock(0, "--json"), map[string]int{`"earlier_version"`: len(away), `"moved"`: 0})
+			w.lock(0)
 			w.gate(0)
-			w.expectCommits("dev:tried prod:old")
+			want := map[string]string{"dev": "dev:untried prod:old", "prod": "dev:tried prod:untried", "all callers": "dev:untried prod:untried"}
+			w.expectCommits(want[name])
 		})
 	}
 }
@@ -51,30 +52,21 @@ func TestRestoredCallWaitsForItsServer(t *testing.T) {
 	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
 	w.lock(codeNetwork)
 	w.lock(0)
-	w.expectCommits("dev:tried prod:old")
+	w.expectCommits("dev:untried prod:old")
 }
 
-func TestRestoredCallDoesNotGetALostCommit(t *testing.T) {
-	w := newSplitBranchTeam(t)
-	w.dropCall("dev")
-	w.repository.Reset(w.locked().Commit)
-	w.callRef("dev", "main")
-	w.lock(0)
-	w.expectCommits("dev:old prod:old")
-}
-
-func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {
+func TestUndoneTrialCanGetItsCommitBack(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
-	committed := w.stored()
+	committed, old := w.stored(), w.locked().Commit
 	w.repository.Branch("work", w.advance("untried"))
 	w.callRef("prod", "work")
 	w.lock(0)
 	w.callRef("prod", "main")
 	w.expectMentions(w.gate(codeDifference), map[string]int{"work → main": 1})
-	offered := w.offeredFlags(w.lock(0))
+	w.lock(0)
 	w.expectCommits("dev:old prod:untried")
-	w.lock(0, offered...)
+	w.lock(0, "--upgrade="+w.source+":"+old, "--root=//prod")
 	w.expectCommits("dev:old prod:old")
 	w.lock(0, "--prune")
 	w.expectSame("files", committed, w.stored())

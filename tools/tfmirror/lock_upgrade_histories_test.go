@@ -13,8 +13,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
-// TestUpgradeHistories has a team that upgrades everything at once, including a Git tag, so that a source usually has one version. Each
-// upgrade crosses a branch that adds a directory, and Git combines the two in any way. Unless Git reports a conflict, nobody locks again:
+// TestUpgradeHistories has a team that upgrades everything at once, including a Git tag, so that a source usually has one version. It
+// passes --upgrade, or a bot edits the versions files. Each upgrade crosses a branch that adds a directory, and Git combines the two in
+// any way. Unless Git reports a conflict, nobody locks again:
 //   - The committed files serve every directory, in the versions that it had on its side.
 //   - The check passes.
 func TestUpgradeHistories(t *testing.T) {
@@ -63,7 +64,10 @@ func (h *upgradeHistory) taggedSource() string {
 	return sharedRepository + "//" + h.pick(upstreamDirs[:2]) + "?ref=" + h.tag
 }
 
-var calledTag = regexp.MustCompile(`v2\.\d+\.0`)
+var (
+	calledTag     = regexp.MustCompile(`v2\.\d+\.0`)
+	lockedVersion = regexp.MustCompile(`(/acme/(\w+)(?:/aws)?" {\s+version = ")[\d.]+`)
+)
 
 func (h *upgradeHistory) upgradeEverything() {
 	for _, name := range lockedSources {
@@ -77,7 +81,19 @@ func (h *upgradeHistory) upgradeEverything() {
 	for name := range strings.FieldsSeq(h.git("ls-files", "*.tf")) {
 		h.write(name, calledTag.ReplaceAllString(h.read(name), h.tag))
 	}
-	h.loggedLock("--upgrade")
+	if h.IntN(2) == 0 {
+		h.loggedLock("--upgrade")
+		return
+	}
+	h.Log("a bot edits the versions")
+	for name := range strings.FieldsSeq(h.git("ls-files", "*"+tfversions.FileName)) {
+		h.write(name, lockedVersion.ReplaceAllStringFunc(h.read(name), func(block string) string {
+			found := lockedVersion.FindStringSubmatch(block)
+			return fmt.Sprintf("%s1.%d.0", found[1], h.newest[found[2]]-1)
+		}))
+	}
+	h.commit()
+	h.loggedLock()
 }
 
 // addDirectory adds and locks a root module, a unit or a copy.
@@ -117,6 +133,8 @@ func (h *upgradeHistory) crossWithNewDirectory() {
 	h.Log("--- upgrade")
 	h.git("checkout", "-B", "upgrade", "main")
 	h.upgradeEverything()
+	h.commit()
+	h.git("reset", "--soft", "main") // a cherry-pick takes only one commit
 	h.commit()
 	maps.Copy(want, h.versionsByName(nil))
 

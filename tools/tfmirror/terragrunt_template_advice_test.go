@@ -54,7 +54,7 @@ func TestFirstLockOfAStackOffersToRunTheStack(t *testing.T) {
 	w.expectMentions(w.lock(0), map[string]int{"terragrunt stack run init": 1})
 }
 
-func TestUndoneTrialOfOneUnitIsOfferedTheCommitOfItsStack(t *testing.T) {
+func TestUndoneTrialOfOneUnitKeepsTheCommitOfARestoredFile(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	committed, tip := w.stored(), w.release("4.0.0", nil)
@@ -62,9 +62,10 @@ func TestUndoneTrialOfOneUnitIsOfferedTheCommitOfItsStack(t *testing.T) {
 	w.write(prodStack, strings.Replace(branchBlocks, "units/db?ref=main", "units/db?ref=work", 1))
 	w.lock(0)
 	w.write(prodStack, branchBlocks)
-	offered := w.offeredFlags(w.lock(0))
+	w.lock(0)
 	w.expectStack(prodStack, "4.0.0")
-	w.relock(offered...)
+	w.git("restore", "*locked.tfversions")
+	w.relock()
 	w.expectStack(prodStack, "3.0.0")
 	w.relock("--prune")
 	w.expectSame("files", committed, w.stored())

@@ -65,7 +65,7 @@ func (g generator) modules() (all Blocks) {
 		repository, repository + "?ref=main", repository + "?depth=1&ref=feature%2Fa", repository + "?ref=main&depth=1", repository + "?ref=",
 		"git::ssh://git@git.acme.dev/dns.git?ref=v1.0.0", "https://acme.dev/dns.zip?ref=main", "s3::https://s3.amazonaws.com/acme/${dns}.zip",
 	} {
-		if b := (Block{Kind: fact.OfModule, Source: source, State: state()}); g.IntN(4) == 0 {
+		if b := (Block{Kind: fact.OfModule, Source: source}); g.IntN(4) == 0 {
 			if strings.HasPrefix(source, "git::") && g.IntN(2) == 0 {
 				b.Version = strings.Repeat(fmt.Sprintf("%08x", g.Uint32()), 5)
 			}

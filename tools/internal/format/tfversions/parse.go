@@ -105,26 +105,29 @@ func (p *parser) record(body *hclsyntax.Body) *Record {
 	if !validID.MatchString(r.ID) {
 		p.fail(rangeOf(body, "id"), "expected an id of eight hexadecimal digits")
 	}
-	var own hclsyntax.Blocks
-	isSeen := map[string]bool{}
+	// Two branches may each add the section of one target, at different places. Git merges that without a conflict.
+	var own, ofUnit hclsyntax.Blocks
+	ofTargets := map[string]hclsyntax.Blocks{}
 	for _, block := range body.Blocks {
-		heading := block.Type + " " + strings.Join(block.Labels, " ")
-		isFirst := !isSeen[heading]
-		isSeen[heading] = true
 		switch {
-		case block.Type == "unit" && len(block.Labels) == 0 && isFirst:
+		case block.Type == "unit" && len(block.Labels) == 0:
 			p.allowOnly(block.Body)
-			r.Unit = p.blocks(block.Body.Blocks)
-		case block.Type == "target" && isFirst:
-			if p.allowOnly(block.Body); r.Targets == nil {
-				r.Targets = map[string]Blocks{}
-			}
-			r.Targets[p.label(block)] = p.blocks(block.Body.Blocks)
+			ofUnit = append(ofUnit, block.Body.Blocks...)
+		case block.Type == "target":
+			p.allowOnly(block.Body)
+			name := p.label(block)
+			ofTargets[name] = append(ofTargets[name], block.Body.Blocks...)
 		default:
 			own = append(own, block)
 		}
 	}
-	r.Blocks = p.blocks(own)
+	r.Blocks, r.Unit = p.blocks(own), p.blocks(ofUnit)
+	for _, name := range slices.Sorted(maps.Keys(ofTargets)) {
+		if r.Targets == nil {
+			r.Targets = map[string]Blocks{}
+		}
+		r.Targets[name] = p.blocks(ofTargets[name])
+	}
 	return r
 }
 
@@ -140,14 +143,16 @@ func (p *parser) blocks(blocks hclsyntax.Blocks) (all Blocks) {
 			p.fail(block.TypeRange, "%s %q is repeated", block.Type, p.label(block))
 		}
 		isSeen[key] = true
-		all = append(all, b)
+		if b.IsCurrent() || fact.IsRegistryModule(b.Source) { // up to generation 21, the commit of a Git ref stayed after its last call
+			all = append(all, b)
+		}
 	}
 	return all.Normal()
 }
 
 func (p *parser) block(block *hclsyntax.Block) Block {
 	if block.Type != "provider" && block.Type != "module" {
-		p.fail(block.TypeRange, "the block %q is unknown or repeated", block.Type)
+		p.fail(block.TypeRange, "the block %q is unknown", block.Type)
 	}
 	body, b := block.Body, Block{Kind: fact.OfModule, Source: p.label(block)}
 	if len(body.Blocks) > 0 {

@@ -99,26 +99,26 @@ func TestErrorsNameTheLine(t *testing.T) {
 		line     int
 		want     error
 	}{
-		"conflict markers":          {version, "<<<<<<< HEAD\n" + version + "=======\n" + version + ">>>>>>> main\n", 5, ErrConflict},
-		"a syntax error":            {`"6.2.0"`, `"6.2.0" "6.3.0"`, 5, ErrInvalid},
-		"an empty file":             {sample, "", 1, ErrInvalid},
-		"no id":                     {`id = "3fa29c1e"`, "", 1, ErrInvalid},
-		"a short id":                {`id = "3fa29c1e"`, `id = "3fa2"`, 2, ErrInvalid},
-		"a section without an id":   {`id = "0000000a"`, "", 33, ErrInvalid},
-		"an unknown attribute":      {version, version + "hashes = []\n", 6, ErrInvalid},
-		"a repeated attribute":      {version, version + version, 6, ErrInvalid},
-		"an attribute of a module":  {version, version + "calls = []\n", 6, ErrInvalid},
-		"an attribute in a target":  {`target ":prod" {`, "target \":prod\" {\nid = \"3fa29c1e\"", 28, ErrInvalid},
-		"an unknown block":          {`provider "acme`, `resource "acme`, 4, ErrInvalid},
-		"a block in a provider":     {version, version + "hashes {}\n", 6, ErrInvalid},
-		"a block without a label":   {`provider "acme/widget"`, "provider", 4, ErrInvalid},
-		"no provider's source":      {`"acme/widget"`, `"a/b/c/d"`, 4, ErrInvalid},
-		"a repeated provider":       {section, "provider \"acme/widget\" { version = \"1.0.0\" }\n" + section, 33, ErrInvalid},
-		"a repeated version":        {`"1.2.0"`, `"1.1.0"`, 19, ErrInvalid},
-		"a repeated ref":            {section, "module \"git::https://git.acme.dev/dns.git\" { ref = \"main\" }\n" + section, 33, ErrInvalid},
-		"a repeated target":         {section, "target \":prod\" {}\n" + section, 33, ErrInvalid},
-		"a repeated empty target":   {section, "target \":qa\" {}\ntarget \":qa\" {}\n" + section, 34, ErrInvalid},
-		"a repeated unit":           {section, "unit {}\nunit {}\n" + section, 34, ErrInvalid},
+		"conflict markers":         {version, "<<<<<<< HEAD\n" + version + "=======\n" + version + ">>>>>>> main\n", 5, ErrConflict},
+		"a syntax error":           {`"6.2.0"`, `"6.2.0" "6.3.0"`, 5, ErrInvalid},
+		"an empty file":            {sample, "", 1, ErrInvalid},
+		"no id":                    {`id = "3fa29c1e"`, "", 1, ErrInvalid},
+		"a short id":               {`id = "3fa29c1e"`, `id = "3fa2"`, 2, ErrInvalid},
+		"a section without an id":  {`id = "0000000a"`, "", 33, ErrInvalid},
+		"an unknown attribute":     {version, version + "hashes = []\n", 6, ErrInvalid},
+		"a repeated attribute":     {version, version + version, 6, ErrInvalid},
+		"an attribute of a module": {version, version + "calls = []\n", 6, ErrInvalid},
+		"an attribute in a target": {`target ":prod" {`, "target \":prod\" {\nid = \"3fa29c1e\"", 28, ErrInvalid},
+		"an unknown block":         {`provider "acme`, `resource "acme`, 4, ErrInvalid},
+		"a block in a provider":    {version, version + "hashes {}\n", 6, ErrInvalid},
+		"a block without a label":  {`provider "acme/widget"`, "provider", 4, ErrInvalid},
+		"no provider's source":     {`"acme/widget"`, `"a/b/c/d"`, 4, ErrInvalid},
+		"a repeated provider":      {section, "provider \"acme/widget\" { version = \"1.0.0\" }\n" + section, 33, ErrInvalid},
+		"a repeated version":       {`"1.2.0"`, `"1.1.0"`, 19, ErrInvalid},
+		"a repeated ref":           {section, "module \"git::https://git.acme.dev/dns.git\" { ref = \"main\" }\n" + section, 33, ErrInvalid},
+		"a provider twice": {
+			section, strings.Repeat("target \":qa\" {\nprovider \"a/b\" { version = \"1.0.0\" }\n}\n", 2) + section, 37, ErrInvalid,
+		},
 		"a repeated section":        {section, "directory \"modules/net\" { id = \"0000000b\" }\n" + section, 34, ErrInvalid},
 		"a section for itself":      {`"modules/net"`, `"."`, 33, ErrInvalid},
 		"an absolute path":          {`"modules/net"`, `"/net"`, 33, ErrInvalid},
@@ -147,5 +147,19 @@ func TestUTF16IsInvalid(t *testing.T) {
 	t.Parallel()
 	if _, err := Parse(FileName, []byte("\xff\xfei\x00d\x00"), tool); !errors.Is(err, ErrInvalid) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Two upgrades of one root target can each add its section, and Git merges them without a conflict.
+func TestRepeatedSectionsAreJoined(t *testing.T) {
+	t.Parallel()
+	const id = "id = \"3fa29c1e\"\n"
+	const gadget, widget = "provider \"a/gadget\" { version = \"1.0.0\" }\n", "provider \"a/widget\" { version = \"2.0.0\" }\n"
+	for _, heading := range []string{"target \":prod\" {\n", "unit {\n"} {
+		want, err := Parse(FileName, []byte(id+heading+gadget+widget+"}\n"), tool)
+		equal(t, err, nil)
+		got, err := Parse(FileName, []byte(id+heading+widget+"}\n"+heading+gadget+"}\n"), tool)
+		equal(t, err, nil)
+		equal(t, got, want)
 	}
 }

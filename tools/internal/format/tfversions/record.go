@@ -59,7 +59,7 @@ type State int
 const (
 	Required State = iota
 	Kept           // only the state may need the provider
-	Removed        // its call or its generated unit is gone. It needs no package, and has its version again if that returns
+	Removed        // its call or generated unit is gone. It needs no package, and applies again if that returns. Never a Git ref
 )
 
 // Block is one version of a provider or module.
@@ -215,15 +215,14 @@ func (all Blocks) Normal() (normal Blocks) {
 		b.Calls, b.LocalCalls = slices.Clone(b.Calls), slices.Clone(b.LocalCalls)
 		normal = append(normal, b)
 	}
-	counts := func(b Block) bool { return b.IsCurrent() || fact.IsRegistryModule(b.Source) }
-	for _, b := range normal.Where(counts) {
+	for _, b := range normal {
 		count[b.Repository()]++
 		hasVersion[b.Repository()] = hasVersion[b.Repository()] || b.Version != ""
 	}
 	for i, b := range normal {
 		normal[i].LocalCalls = slices.Compact(slices.Sorted(slices.Values(b.LocalCalls)))
 		hasOther := count[b.Repository()] > 1 && hasVersion[b.Repository()] || len(b.LocalCalls) > 0
-		if normal[i].Calls = nil; hasOther && counts(b) {
+		if normal[i].Calls = nil; hasOther {
 			normal[i].Calls = slices.Compact(slices.Sorted(slices.Values(b.Calls)))
 		}
 	}

@@ -2,7 +2,6 @@ package locktarget
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ type Alternative struct {
 type Surprise struct {
 	Reason          Reason
 	Source, Version string
-	Other           string // the version to offer; empty for the newest allowed
+	Other           string // the version to offer, or the installed one; empty for the newest allowed
 	Locked          string // for OthersAreLocked: the versions that fit, with their directories
 }
 
@@ -33,11 +32,11 @@ type Reason int
 // The values of Reason.
 const (
 	FromUntrackedFile      Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
-	OtherIsInstalled                         // the directory has run with another version of a module so far
-	OtherCommitIsInstalled                   // likewise for a Git branch
+	FromInit                                 // so has its .terraform, for a module's version or commit
+	OtherIsInstalled                         // the directory has run with another version of a module so far, which it cannot keep
+	OtherCommitIsInstalled                   // likewise for a Git ref
 	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
 	WasLockedBefore                          // a requirement has returned with its version, which may be old
-	OtherCommitIsInHead                      // a directory has tried another ref for a while, and has returned to its branch's tip
 )
 
 // addition is a version that a directory has not had before.
@@ -48,7 +47,7 @@ func additionOf(c *pin.Consumer, use pin.Use) addition {
 }
 
 // alternatives looks at the versions that a lock adds to directories. Sync reports those of root targets, as pin.FirstPin.
-func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
+func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
 	if plan.HandWritten {
 		return nil
 	}
@@ -69,16 +68,9 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 	})
 	locked := earlierUsers(plan, deployed, rules)
 	for _, consumer := range deployed {
-		installed := installedModulesOf(g.checkout, consumer)
 		for _, c := range unversioned[consumer.Name()] {
-			s := surpriseOfReturn(plan, consumer, c)
-			if s.Reason == 0 && c.Action == resolution.Added {
-				if commit := installed.commitOf(ctx, c.Source); commit != "" && commit != c.New {
-					s.Reason, s.Other = OtherCommitIsInstalled, commit
-				}
-			}
-			for _, offered := range consumersToOffer(plan, consumer, s) {
-				all = withDirectory(all, s, offered.LockDir())
+			if s := surpriseOfCommit(plan, consumer, c); s.Reason != 0 {
+				all = withDirectory(all, s, consumer.LockDir())
 			}
 		}
 		for _, use := range plan.Versions[consumer] {
@@ -86,7 +78,7 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 			if isExact := strings.TrimLeft(use.Joint().Constraint, "= ") == use.Version; !isAdded || isExact {
 				continue
 			}
-			s := surpriseOf(consumer, use, rule, installed.versionOf(use), locked[use.Source])
+			s := surpriseOf(consumer, use, rule, plan.InstalledVersions(consumer, use), locked[use.Source])
 			if s.Reason != 0 {
 				all = withDirectory(all, s, consumer.LockDir())
 			}
@@ -95,22 +87,24 @@ func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []res
 	return all
 }
 
-// consumersToOffer returns the consumers that are offered another commit, after a surprise for one consumer.
-func consumersToOffer(plan *pin.Plan, c *pin.Consumer, s Surprise) []*pin.Consumer {
-	if s.Reason == 0 {
-		return nil
+// surpriseOfCommit is surpriseOf for the first commit of a Git ref.
+func surpriseOfCommit(plan *pin.Plan, consumer *pin.Consumer, c resolution.Change) Surprise {
+	s := Surprise{Source: c.Source, Version: c.New}
+	installed := plan.InstalledCommits(consumer, c.Source)
+	other := xslices.Find(installed, func(commit string) bool { return commit != c.New })
+	switch {
+	case c.Action != resolution.Added, len(installed) == 0, plan.Verifying.IsNamed(c.Source):
+	case plan.LockedStackOf(consumer, c.Source) != nil: // a new unit is no reason to move those that are deployed
+	case other != "":
+		s.Reason, s.Other = OtherCommitIsInstalled, other
+	case plan.Verifying.HasMovedOn(c.Source, c.New):
+		s.Reason = FromInit
 	}
-	switch stack := plan.LockedStackOf(c, s.Source); {
-	case stack == nil:
-		return []*pin.Consumer{c}
-	case s.Reason == OtherCommitIsInHead: // the trial of one unit has moved them all
-		return stack
-	}
-	return nil // a new unit is no reason to move those that are deployed
+	return s
 }
 
 // surpriseOf returns one without a Reason if the version needs no explanation.
-func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed string, locked users) Surprise {
+func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed []string, locked users) Surprise {
 	s := Surprise{Source: use.Source, Version: use.Version}
 	others := locked.allowedBesides(use)
 	switch {
@@ -122,9 +116,11 @@ func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed st
 	case rule == resolution.ByLockFile: // as with plain Terraform
 	case rule == resolution.ByPin && use.IsRecalled:
 		s.Reason = WasLockedBefore
-	case installed != "" && installed != use.Version:
+	case len(installed) > 0 && !slices.Contains(installed, use.Version):
 		s.Reason = OtherIsInstalled
-		s.Other = installed
+		s.Other = cmp.Or(use.Newest(installed), installed[0])
+	case rule == resolution.ByInit:
+		s.Reason = FromInit
 	case len(others) > 0:
 		s.Reason = OthersAreLocked
 		s.Other = use.Joint().Newest(others)

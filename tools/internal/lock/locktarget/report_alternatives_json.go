@@ -16,7 +16,7 @@ type alternativeJSON struct {
 
 var reasonNames = map[Reason]string{
 	FromUntrackedFile: "untracked_lock_file", OtherIsInstalled: "installed_version", OtherCommitIsInstalled: "installed_commit",
-	OthersAreLocked: "several_locked", WasLockedBefore: "earlier_version", OtherCommitIsInHead: "commit_in_head",
+	OthersAreLocked: "several_locked", WasLockedBefore: "earlier_version", FromInit: "last_init",
 }
 
 func alternativesJSON(all []Alternative) (shown []alternativeJSON) {

@@ -56,6 +56,8 @@ type LockReport struct {
 
 	base   pin.Files       // zero without a base revision
 	shared map[string]bool // see pin.Plan.SharedModules
+
+	isUnused func(verifier.Row) bool // it stays in the mirror only for a rollback or an open pull request
 }
 
 // IsOfSharedModule reports whether a change is in a shared module's own directory. It then says nothing about the module's callers.
@@ -85,7 +87,8 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Lock.Source.Warnings(),
 		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked),
 		missingTerragruntScript(g))
-	r.Notes = slices.Concat(r.Notes, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
+	overruled, _ := c.plan.OverruledBlocks() // checkWritable has stopped a run that writes
+	r.Notes = slices.Concat(r.Notes, overruled, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
 	return r, nil
 }
 
@@ -108,6 +111,9 @@ func (o LockOptions) newLockReport(
 ) (r *LockReport, err error) {
 	r = &LockReport{Report: *verified, Kept: c.prunable(), Waiting: g.Lock.Source.Waiting(), HasTargets: g.rules.workspace != nil}
 	r.shared = c.plan.SharedModules()
+	r.isUnused = func(row verifier.Row) bool {
+		return row.Error == nil && c.plan.IsUnused(c.Mirror, row.Source, row.Version)
+	}
 	r.Deleted = deletedFiles(ctx, g, c)
 	if err := r.addChanges(ctx, o, g, c); err != nil {
 		return nil, err
@@ -133,7 +139,7 @@ func (o LockOptions) newLockReport(
 		r.IsFirst = hasChanged && len(r.Deleted) == 0 && isFirstLock(g)
 		r.Counterparts = c.plan.Counterparts()
 		if len(r.Deleted) == 0 { // otherwise every directory and entry may look new
-			r.Alternatives = alternatives(ctx, g, c.plan, r.Pending)
+			r.Alternatives = alternatives(g, c.plan, r.Pending)
 			r.Uncommitted = unlockedInCommit(ctx, g, r.Facts)
 		}
 	} else {
@@ -200,7 +206,7 @@ type LockJSON struct {
 // WriteJSON writes the report as one JSON object.
 func (r *LockReport) WriteJSON(w io.Writer) error {
 	out := LockJSON{
-		Schema: fact.Schema, Providers: append([]verifier.Row{}, r.Rows...), Differences: []verifier.Difference{},
+		Schema: fact.Schema, Providers: slices.DeleteFunc(append([]verifier.Row{}, r.Rows...), r.isUnused), Differences: []verifier.Difference{},
 		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
 		HeldBack: r.HeldBack, Edits: r.PinEdits, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
 		Counterparts: r.Counterparts, Alternatives: alternativesJSON(r.Alternatives), Notes: r.Notes, Merge: r.Sides,

@@ -37,7 +37,8 @@ func checkWritable(ctx context.Context, g gathered, c choice) error {
 			return err
 		}
 	}
-	return nil
+	_, err := c.plan.OverruledBlocks()
+	return err
 }
 
 // checkConvertible fails if the former format names a directory that cannot be read. Only its code tells which entries it has.

@@ -131,9 +131,6 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 	same, had := cmp.Or(c.inUse.oldestFor(use.Requirement), byHand), highest(s.pinned)
 	isNewer := func(version string) bool { return compareVersions(version, had) > 0 }
 	isLockedConstraint := slices.ContainsFunc(c.inUse[use.Source], func(e Entry) bool { return e.Requirement == use.Requirement })
-	// A version that the mirror lacks was typed into the record. It asks for an upgrade, even if the constraint excludes it.
-	isTyped := !slices.Contains(versionsOf(entriesFor(use.Source, c.entries))[use.Source], had)
-	mayRollBack := isLockedConstraint && !isTyped || provider.HasExactTerm(use.Constraint)
 	switch {
 	case same != "" && had == "":
 		s.workspace = only(same)
@@ -143,18 +140,20 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 		}
 	case same != "" && isNewer(same) && isLockedConstraint:
 		s.workspace = only(same)
-	case had != "" && !mayRollBack:
-		s.workspace = filter(s.workspace, isNewer) // after "!= 2.6.0", an older version may be that of a forgotten directory
+	case had != "" && !provider.HasExactTerm(use.Constraint):
+		// After "!= 2.6.0", an older version may be that of a forgotten directory. And if a bot has proposed a version that a remote module
+		// excludes, the block no longer says what the directory has had, so an older version may be a downgrade.
+		s.workspace = filter(s.workspace, isNewer)
 	}
 	return s
 }
 
-// GiveUpRecalled notes the recalled versions of a plan that a registry denies or verifying refuses, and reports whether there are any. The
-// next plan chooses as if the directory had never had them. A failure that may pass, such as a timeout, still stops the run.
+// GiveUpRecalled notes the recalled or installed versions of a plan that a registry denies or verifying refuses, and reports whether there
+// are any. The next plan chooses as if the directory had never had them. A failure that may pass, such as a timeout, still stops the run.
 func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
 	before := len(c.unrecalled)
 	for _, f := range slices.Concat(c.FailedQueries, failures) {
-		isRecalled := func(use Use) bool { return use.IsRecalled && use.Version == f.Version }
+		isRecalled := func(use Use) bool { return (use.IsRecalled || use.IsInstalled()) && use.Version == f.Version }
 		hasIt := func(consumer *Consumer) bool {
 			uses := slices.Clip(p.Versions[consumer])
 			for _, call := range consumer.Config.Calls { // a plan has no use for a call that has failed
@@ -179,7 +178,7 @@ func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
 func (p *Plan) NotRecalled() (warnings []string) {
 	for r, err := range p.answers.unrecalled {
 		warnings = append(warnings, fmt.Sprintf(
-			"a restored requirement does not get its earlier version, %s %s, which cannot be locked: %v",
+			"a directory does not get its earlier version, %s %s, which cannot be locked: %v",
 			Short(r.Source, p.Now.Tool), r.Constraint, err))
 	}
 	slices.Sort(warnings)

@@ -135,11 +135,11 @@ func TestFirstCommits(t *testing.T) {
 			r.unit("new", mainBranch)
 			gets(r, "new untried; dev tried")
 		},
-		"its removed block": func(r *repository) {
+		"the tip, although it has had a commit before": func(r *repository) {
 			r.root("dev", "")
 			r.lock("")
 			r.root("dev", mainBranch)
-			gets(r, "dev tried")
+			gets(r, "dev untried")
 		},
 		"the block that one directory loses": func(r *repository) {
 			r.root("dev", "")
@@ -152,27 +152,6 @@ func TestFirstCommits(t *testing.T) {
 			r.lock("")
 			r.root("new", mainBranch)
 			gets(r, "new untried; dev tried")
-		},
-		"the tip, if a local copy has taken the place of its removed block": func(r *repository) {
-			r.library("copy", "")
-			r.root("dev", "../copy")
-			r.lock("")
-			r.root("dev", mainBranch)
-			gets(r, "dev untried")
-		},
-		"its removed block, beside a local module that stays": func(r *repository) {
-			r.library("library", "")
-			r.root("dev", "../library")
-			r.lock("")
-			r.root("dev", "../library; "+mainBranch)
-			gets(r, "dev tried")
-		},
-		"its removed block, although a local module has been renamed": func(r *repository) {
-			r.library("library", "")
-			r.root("dev", "old=../library")
-			r.lock("")
-			r.root("dev", "renamed=../library; a="+mainBranch)
-			gets(r, "dev tried")
 		},
 		"the commit that a copied directory brings": func(r *repository) {
 			r.copy("dev", "new")

@@ -81,6 +81,7 @@ func (r *repository) gather(o options) pin.Input {
 		Upgrade: o.upgrade, Manifest: manifest, HasFacts: true, HandWritten: r.isHandWritten, Absent: r.absent, Deleted: o.deleted,
 		Merge: r.currentMerge(moves, files.Book), Gone: r.gone(files.Book), Units: map[string]bool{},
 	}
+	in.Installed = r.installedModules(in.Now)
 	for _, c := range consumers {
 		if c.IsUnit() {
 			in.Units[c.LockDir()] = true

@@ -127,6 +127,8 @@ type directory struct {
 	lockFile    string // the versions in .terraform.lock.hcl
 	isUntracked bool   // that file
 	isLinked    bool   // other directories have that file too, through symbolic links
+
+	installed string // the modules in .terraform; see install
 }
 
 func (r *repository) edit(name string, change func(*directory)) {

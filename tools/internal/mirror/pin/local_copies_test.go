@@ -46,7 +46,7 @@ func TestLocalCopiesOfABranch(t *testing.T) {
 func TestUnitsAndTheCommitsThatTheyHad(t *testing.T) {
 	const tag, db, web = "shared.git?ref=v1.0.0", "live/.terragrunt-stack/db", "live/.terragrunt-stack/web"
 	stories{
-		"a restored unit with two refs moves nothing": func(r *repository) {
+		"a restored unit gets the tip, and moves no other": func(r *repository) {
 			r.library("template", "a="+mainBranch+"; b="+tag)
 			r.stack("live", "../template", "db", "web")
 			r.lockAndCommit("")
@@ -55,10 +55,10 @@ func TestUnitsAndTheCommitsThatTheyHad(t *testing.T) {
 			r.push(mainBranch, "new")
 			r.stack("live", "../template", "db", "web")
 			r.lock("")
-			r.has(db, mainBranch+" old; "+tag+" old")
+			r.has(db, mainBranch+" new; "+tag+" old")
 			r.has(web, mainBranch+" old; "+tag+" old")
 		},
-		"nor does one with a remote template": func(r *repository) {
+		"one with a remote template follows its stack": func(r *repository) {
 			r.stack("live", mainBranch, "db", "web")
 			r.generate(db, "b="+tag)
 			r.lockAndCommit("")

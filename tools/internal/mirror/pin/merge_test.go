@@ -25,6 +25,14 @@ func TestMergeOfVersions(t *testing.T) {
 			r.hasWidgets("dev 1.2.0; prod 1.2.0")
 			r.reports("dev: upgraded acme/widget 1.1.0 1.2.0 (merge)", "prod: upgraded acme/widget 1.1.0 1.2.0 (merge)")
 		},
+		"-X theirs decides for a directory with a .terraform.lock.hcl too": func(r *repository) {
+			r.trackedLockFile("dev", "acme/widget 1.0.0")
+			r.merge(r.locks("--upgrade --root=//dev"), r.locks("--upgrade=acme/widget:1.1.0 --root=//dev"))
+			r.directories["dev"], r.book["dev"] = r.merging.theirs.directories["dev"], r.merging.theirs.book["dev"]
+			r.commit()
+			r.lock("")
+			r.hasWidgets("dev 1.1.0; prod 1.0.0")
+		},
 		"their rollback of prod wins over the newer version that we have not touched": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0")
 			r.merge(r.locks("--upgrade --root=//dev"), r.locks("--upgrade=acme/widget:1.0.0 --root=//prod"))

@@ -122,6 +122,9 @@ func (w *recordWriter) record() *tfversions.Record {
 	if len(w.consumers) == 0 && (w.Absent[w.dir] || w.Gone[w.dir] && w.mayBeMoved && !w.IsDeleted(w.dir)) {
 		return w.old
 	}
+	if slices.ContainsFunc(w.consumers, w.awaitsInstalled) {
+		return nil
+	}
 	r := &tfversions.Record{ID: w.old.ID, Role: w.old.Role, Targets: map[string]tfversions.Blocks{}}
 	r.IsUnlocked = w.options.Unlocked[w.dir] || w.old.IsUnlocked && (w.isIncomplete() || w.hasIncompleteUnit())
 	for _, c := range w.consumers {
@@ -250,7 +253,7 @@ func (w *recordWriter) withLocalCalls(b tfversions.Block) tfversions.Block {
 }
 
 // withLeftovers adds the former blocks that nothing has replaced. They stay as they are while a part of the directory is unknown.
-// Otherwise those that may return are marked as removed.
+// Otherwise the versions that may return are marked as removed.
 func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.Blocks {
 	all := slices.Clone(chosen)
 	for _, b := range old {
@@ -264,9 +267,10 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 			all = append(all, b)
 		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
 			all = append(all, b)
+		case !hasVersions(b.Source): // until a call of the branch returns, the directory may apply newer code from a tag or a copy
 		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
 			b.State, b.Rival = tfversions.Removed, ""
-			all = append(all, w.withLocalCalls(b))
+			all = append(all, b)
 		}
 	}
 	return all.Normal()

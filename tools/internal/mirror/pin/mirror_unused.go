@@ -1,6 +1,8 @@
 package pin
 
 import (
+	"slices"
+
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
@@ -80,8 +82,20 @@ func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 		return kind == Provider
 	case h.now.has(r.source, r.version): // only other subdirectories use this version, so the line costs no package
 		return h.isCalled[release{source: r.source, subdir: r.subdir}]
-	case len(before) == len(now) && len(without(now, before)) == 0:
-		return len(without(now, h.stored[r.source])) == 0
+	case h.before.has(r.source, r.version):
+		return true
 	}
-	return h.before.has(r.source, r.version)
+	stored := h.stored[r.source]
+	isEdited, isSteady := len(without(before, stored)) > 0, len(before) == len(now) && len(without(now, before)) == 0
+	if len(without(now, stored)) == 0 {
+		return isEdited || isSteady
+	}
+	return isEdited && hasVersions(r.source) && slices.Contains(likelyReplaced(without(stored, slices.Concat(before, now))), r.version)
+}
+
+// likelyReplaced returns the unused versions that stay after an edit of the records, such as a bot's. The records no longer say which
+// versions the edit has replaced, and keeping all would add a package with each upgrade. So the newest two stay: dev's and prod's, or else
+// the replaced version and one that was rolled back.
+func likelyReplaced(unused []string) []string {
+	return slices.SortedFunc(slices.Values(unused), compareVersions)[max(len(unused)-2, 0):]
 }

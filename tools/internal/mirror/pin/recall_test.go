@@ -264,11 +264,26 @@ func TestRecallThroughALibrary(t *testing.T) {
 
 func TestRecallOfCommits(t *testing.T) {
 	stories{
-		"dev's call returns with the commit of its trial": func(r *repository) {
+		"dev's call returns to the tip, as with plain Terraform": func(r *repository) {
 			removeAndRewrite(r, "")
 			r.lock("")
-			r.hasCommits("dev tried; prod old")
-			r.reports("dev: added " + mainBranch + " tried")
+			r.hasCommits("dev untried; prod old")
+			r.reports("dev: added " + mainBranch + " untried")
+		},
+		"one of three calls tries the branch again after two tags": func(r *repository) {
+			calls := func(a, others string) {
+				r.root("dev", "a=shared.git?ref="+a+"; b=shared.git?ref="+others+"; c=shared.git?ref="+others)
+				r.lockAndCommit("")
+			}
+			for _, tag := range []string{"v1.0.0", "v1.1.0", "v1.2.0"} {
+				r.tag("shared.git?ref="+tag, "old")
+			}
+			calls("main", "v1.0.0")
+			calls("v1.1.0", "v1.1.0")
+			calls("v1.2.0", "v1.2.0")
+			calls("main", "v1.2.0")
+			r.has("dev", mainBranch+" untried; shared.git?ref=v1.2.0 old")
+			r.has("prod", mainBranch+" old")
 		},
 		"prod returns with its commit, although the others have moved on": func(r *repository) {
 			r.remove("prod")
@@ -277,19 +292,6 @@ func TestRecallOfCommits(t *testing.T) {
 			r.restore("prod")
 			r.lock("")
 			r.hasCommits("prod old; dev untried; qa untried")
-		},
-		"a root module without a backend gets its commit back": func(r *repository) {
-			r.library("dev", "")
-			r.lockAndCommit("")
-			r.library("dev", mainBranch)
-			r.lock("")
-			r.hasCommits("dev tried; prod old")
-		},
-		"a commit that the branch has lost does not return": func(r *repository) {
-			removeAndRewrite(r, "")
-			r.pointAt(mainBranch, "old")
-			r.lock("")
-			r.hasCommits("dev old; prod old")
 		},
 		"an upgrade that is not committed is not undone": func(r *repository) {
 			r.lock("--upgrade")
@@ -309,16 +311,6 @@ func TestRecallOfCommits(t *testing.T) {
 			r.root("prod", mainBranch)
 			r.lock("")
 			r.hasCommits("prod untried; qa untried")
-		},
-		"a directory that has lost another ref in an earlier run gets the commit of its removed block": func(r *repository) {
-			r.pointAt("shared.git?ref=work", "untried")
-			r.root("dev", "shared.git?ref=work")
-			r.lockAndCommit("")
-			r.root("dev", "")
-			r.lockAndCommit("")
-			r.root("dev", mainBranch)
-			r.lock("")
-			r.hasCommits("dev tried; prod old")
 		},
 	}.run(t, withDevAheadOnABranch)
 }

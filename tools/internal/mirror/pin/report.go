@@ -143,8 +143,8 @@ type FirstPin struct {
 	Others      []string `json:"others"`           // the locked versions that its constraints allow too
 	Former      string   `json:"former,omitempty"` // the version that it had in the last commit, if that is another one
 
-	origin     Origin
-	isRecalled bool
+	origin                  Origin
+	isRecalled, isInstalled bool
 }
 
 // Line describes the pin for people.
@@ -155,6 +155,10 @@ func (f FirstPin) Line(tool provider.Tool) string {
 	if f.isRecalled {
 		origins[f.origin] = "its removed block"
 		notes = append(notes, "it was locked here before")
+	}
+	if f.isInstalled {
+		origins[f.origin] = "its last init"
+		notes = append(notes, "CI may have deployed a newer one")
 	}
 	if f.Former != "" {
 		notes = append(notes, "it had "+f.Former+" in the last commit")
@@ -182,7 +186,7 @@ func (rp Report) FirstPins(head func() *State) []FirstPin {
 			if !use.isFirst() && !use.IsRecalled && !hasReturned {
 				continue
 			}
-			if first := rp.firstPin(c, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {
+			if first := rp.firstPin(c, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled || first.isInstalled {
 				all = append(all, first)
 			}
 		}
@@ -195,7 +199,7 @@ func (rp Report) FirstPins(head func() *State) []FirstPin {
 func (rp Report) firstPin(c *Consumer, use Use, former []string) FirstPin {
 	first := FirstPin{
 		Root: c.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
-		isRecalled: use.IsRecalled,
+		isRecalled: use.IsRecalled, isInstalled: use.IsInstalled() && use.Exact() == "",
 	}
 	if isBorrowed := use.origin == Inherited || use.origin == Workspace; isBorrowed {
 		first.Others = append(first.Others, without(filter(rp.locked[use.Source], use.Allows), only(use.Version))...)

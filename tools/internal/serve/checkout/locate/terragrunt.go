@@ -11,19 +11,17 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/filekind"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/remember"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// CacheDir is the download directory that a unit has by default.
-const CacheDir = ".terragrunt-cache"
+// CacheDir is terragrunt.CacheDir.
+const CacheDir = terragrunt.CacheDir
 
-// Hash is Terragrunt's hash for the names in its download directory.
-func Hash(text string) string {
-	sum := sha1.Sum([]byte(text))
-	return base64.RawURLEncoding.EncodeToString(sum[:])
-}
+// Hash is terragrunt.Hash.
+func Hash(text string) string { return terragrunt.Hash(text) }
 
 func isHash(name string) bool {
 	sum, err := base64.RawURLEncoding.Strict().DecodeString(name)

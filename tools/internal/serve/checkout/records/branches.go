@@ -70,7 +70,7 @@ func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	case c.IsStateless && len(commits) == 1:
 		commit = commits[0]
 	default:
-		if commit, err = r.broughtCommit(c, found); commit == "" {
+		if commit, err = r.broughtCommit(c); commit == "" {
 			return nil, err
 		}
 	}
@@ -90,9 +90,9 @@ func (r *Reader) isForAllCallers(c Call) bool {
 	return isTag || !r.mirror.IsOnlyGathered(c.Source.Package, "") || r.IsFormer() && !r.canAsk(c.Dir)
 }
 
-// broughtCommit returns the commit that the next lock would give a call without a current block, because the call has returned or moved.
-// It returns "" if the call would get the tip, which only the tool can download. removed are the call's blocks.
-func (r *Reader) broughtCommit(c Call, removed tfversions.Blocks) (string, error) {
+// broughtCommit returns the commit that the next lock would give a call without a current block, because the call has moved.
+// It returns "" if the call would get the tip, which only the tool can download.
+func (r *Reader) broughtCommit(c Call) (string, error) {
 	if !r.canAsk(c.Dir) {
 		return "", nil
 	}
@@ -100,8 +100,7 @@ func (r *Reader) broughtCommit(c Call, removed tfversions.Blocks) (string, error
 	if f, _ := r.forecasts(c.Dir); !f.IsCovered || slices.Contains(f.NeedsTip, source) { // without a forecast, the tip is the safe choice
 		return "", nil
 	}
-	find := func(next *tfversions.Record) tfversions.Blocks { return slices.Concat(c.blocksIn(next), removed) }
-	commit, _, err := r.Ask(Question{Dir: c.Dir, Source: source, Fitting: r.commitsOf(source), Find: find})
+	commit, _, err := r.Ask(Question{Dir: c.Dir, Source: source, Fitting: r.commitsOf(source), Find: c.blocksIn})
 	return commit, err
 }
 

@@ -56,8 +56,6 @@ func callOf(dir, source string) records.Call {
 }
 
 func TestCommitOfABranch(t *testing.T) {
-	removed := onBranch(ahead)
-	removed.Blocks[0].State = tfversions.Removed
 	covered := &records.Forecast{IsCovered: true, Record: onBranch(ahead)}
 	for name, c := range map[string]struct {
 		own        *tfversions.Record
@@ -72,8 +70,7 @@ func TestCommitOfABranch(t *testing.T) {
 		"restored in a copy":    {own: onBranch(gone), err: records.ErrLacking},
 		"excluded, with a file": {own: onBranch(gone), next: &records.Forecast{}},
 		"excluded":              {next: &records.Forecast{InUse: onBranch(ahead).Blocks}},
-		"returning call":        {own: removed, next: &records.Forecast{IsCovered: true}, want: ahead},
-		"returning from a tag":  {own: removed, next: &records.Forecast{IsCovered: true, NeedsTip: []string{branch}}},
+		"returning from a tag":  {next: &records.Forecast{IsCovered: true, NeedsTip: []string{branch}}},
 		"moved":                 {next: covered, want: ahead},
 		"moved, under --locked": {next: covered, onlyLocked: true, err: records.ErrUnrecorded},
 		"new":                   {next: &records.Forecast{IsCovered: true, InUse: onBranch(plain).Blocks}},

@@ -25,7 +25,7 @@ import (
 
 // Names beside the copies. No key begins with a dot. Inside a copy, fileset() and archive_file would see them.
 const (
-	stampsFile    = ".tfmirror.json"
+	stampsFile    = config.StampsFile
 	trialsFile    = ".tfmirror-trials.json"
 	replacedDir   = ".tfmirror-replaced"
 	scratchPrefix = ".tfmirror-new-"

@@ -34,7 +34,6 @@ import (
 	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
-	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -75,8 +74,6 @@ type source struct {
 	commit      []byte // the Git object of a cas:: source
 }
 
-var forcedGetters = lazyregexp.New(`^((?:[A-Za-z0-9]+::)*)(?s:(.*))$`)
-
 // sourceOf does not repeat the source in an error, since an unlocked one may have credentials.
 func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 	address, version, isRemote := unit.RemoteSource()
@@ -98,14 +95,10 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 	if parsed.IsRegistry() {
 		canonical = unit.Source.Text
 	}
-	parts := forcedGetters.FindStringSubmatch(canonical)
-	u, err := url.Parse(parts[2])
+	name, query, err := terragrunt.CopyName(canonical)
 	if err != nil {
 		return source{}, notLocked("it is not a valid URL")
 	}
-	query := u.Query()
-	u.RawQuery = ""
-	u.Path, _, _ = strings.Cut(u.Path, "//")
 	pkg, err := c.packageOf(records.Call{Dir: c.show(filepath.Dir(unit.File)), Source: parsed, IsInUnit: true}, version)
 	queryHashes := []string{locate.Hash(query.Encode())}
 	if parsed.IsRegistry() && !query.Has("version") {
@@ -115,9 +108,7 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 		err = fmt.Errorf("%w\nIf the stack file has changed since this unit was generated, run `terragrunt stack generate` first.\n"+
 			"If that file no longer has the unit, this directory is left over. Delete it, unless it holds a local state", err)
 	}
-	return source{
-		pkg: pkg, urlHash: locate.Hash(parts[1] + u.String()), queryHashes: queryHashes, subdir: path.Clean(parsed.Subdir),
-	}, err
+	return source{pkg: pkg, urlHash: name, queryHashes: queryHashes, subdir: path.Clean(parsed.Subdir)}, err
 }
 
 // hashesWithVersion returns the query hashes for a unit with a version attribute. Terragrunt adds the release to the query as the registry

@@ -1,0 +1,162 @@
+package locktarget
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/parallel"
+)
+
+// installedModules returns pin.Input.Installed. Only a run that writes reads .terraform, so a check has one verdict in every checkout.
+func installedModules(ctx context.Context, g gathered) map[string][]pin.InstalledModule {
+	if !g.writes || g.input.HandWritten {
+		return nil
+	}
+	var unlocked []*pin.Consumer
+	hasUnit := map[string]bool{}
+	for _, c := range g.input.Consumers {
+		if c.IsRecorded() && len(c.Config.Calls) > 0 && !c.IsRoot && g.input.Now.Book[c.LockDir()] == nil {
+			unlocked = append(unlocked, c)
+			hasUnit[c.LockDir()] = hasUnit[c.LockDir()] || c.IsUnit()
+		}
+	}
+	// The files beside a unit run in its copy.
+	unlocked = slices.DeleteFunc(unlocked, func(c *pin.Consumer) bool { return hasUnit[c.LockDir()] && !c.IsUnit() })
+	found := parallel.Map(runtime.GOMAXPROCS(0), unlocked, func(c *pin.Consumer) []pin.InstalledModule {
+		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Lock.DataDir), g.Lock.Request.Tool)
+	})
+	byDir := map[string][]pin.InstalledModule{}
+	for i, c := range unlocked {
+		byDir[c.LockDir()] = found[i]
+	}
+	return byDir
+}
+
+// workingDirs returns the directories in which init may have run for a consumer. Terragrunt keeps the copies of a unit's former sources,
+// which are not among them.
+func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
+	dir := g.abs(c.LockDir())
+	var copies []string // relative to the unit's part of the download directory
+	remote := slices.IndexFunc(c.Config.Calls, config.RemoteCall.IsUnitSource)
+	local := slices.IndexFunc(c.Config.Local, func(call config.Call) bool { return call.Address == "" })
+	switch {
+	case remote >= 0:
+		copies = copiesOfRemote(c.Config.Calls[remote].Source, g.Lock.Request.Tool)
+	case local >= 0:
+		source := g.abs(c.CalledDir(c.Config.Local[local], g.input.Now.MirrorDir))
+		if copies = copiesOfLocal(source); source != dir && c.Unit.Stack == "" {
+			break
+		}
+		fallthrough // a unit without a source stands for itself, or for its template. An older Terragrunt runs it in place
+	default:
+		dirs, copies = []string{dir}, append(copies, copiesOfLocal(dir)...)
+	}
+	downloads := filepath.Join(dir, terragrunt.CacheDir)
+	for _, unit := range fsutil.Names(downloads) { // the hash of its path, in whichever spelling the shell had
+		for _, copied := range copies {
+			dirs = append(dirs, filepath.Join(downloads, unit, copied))
+		}
+	}
+	return dirs
+}
+
+// copiesOfRemote returns the paths that Terragrunt may give a remote source. A registry's source may have been written without its host.
+func copiesOfRemote(text string, tool provider.Tool) (copies []string) {
+	source, _ := module.ParseUnitSource(text, tool) // locking reports an invalid one
+	spellings := []string{source.String()}
+	if source.IsRegistry() {
+		spellings = []string{"tfr://" + source.Package, "tfr:///" + pin.Short(source.Package, tool)}
+	}
+	for _, spelling := range spellings {
+		if name, _, err := terragrunt.CopyName(spelling); err == nil {
+			copies = append(copies, path.Join(name, source.Subdir))
+		}
+	}
+	return copies
+}
+
+// copiesOfLocal returns the paths that Terragrunt may give a local source. It copies the part before a "//", which may be any parent.
+func copiesOfLocal(source string) (copies []string) {
+	for _, dir := range slices.Compact([]string{source, fsutil.RealPath(source)}) {
+		for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
+			address := url.URL{Scheme: "file", Path: path.Join("/", filepath.ToSlash(top))}
+			copies = append(copies, path.Join(terragrunt.Hash(address.String()), fsutil.Relative(top, dir)))
+		}
+	}
+	return copies
+}
+
+const moduleList = "modules.json"
+
+// lastModulesDir returns where the latest init in any of some directories has installed modules, or "". An absolute TF_DATA_DIR is the
+// same for all directories, so it says nothing about one of them.
+func lastModulesDir(dirs []string, dataDir string) (last string) {
+	if filepath.IsAbs(dataDir) {
+		dataDir = ""
+	}
+	var written time.Time
+	for _, dir := range dirs {
+		dir = filepath.Join(dir, cmp.Or(dataDir, ".terraform"), "modules")
+		if info, err := os.Stat(filepath.Join(dir, moduleList)); err == nil && (last == "" || info.ModTime().After(written)) {
+			last, written = dir, info.ModTime()
+		}
+	}
+	return last
+}
+
+// readInstalled omits the copies that our wrapper has put there. Without a record, it could only guess their versions.
+func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []pin.InstalledModule) {
+	if dir == "" {
+		return nil
+	}
+	entries, _ := config.ReadRecords(filepath.Join(dir, moduleList)) // init reports an invalid file
+	var stamps map[string]struct{ Content string }
+	fsutil.LoadJSON(filepath.Join(dir, config.StampsFile), &stamps)
+	for _, e := range entries {
+		source, err := module.ParseSource(e.Source, tool)
+		if err != nil || config.IsLocal(e.Source) || !filepath.IsLocal(e.Key) || stamps[e.Key].Content != "" {
+			continue
+		}
+		m := pin.InstalledModule{Address: "module." + strings.ReplaceAll(e.Key, ".", ".module."), Source: source.Package}
+		if source.IsRegistry() {
+			version, err := provider.ParseVersion(e.Version)
+			if err != nil {
+				continue
+			}
+			m.Version = version.String()
+		} else if source.IsGit() && pin.MayMove(source.Package, tool) {
+			m.Version = clonedCommit(ctx, filepath.Join(dir, e.Key))
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// clonedCommit returns "" if a directory is no Git clone.
+func clonedCommit(ctx context.Context, dir string) string {
+	if !fsutil.Exists(filepath.Join(dir, ".git")) {
+		return ""
+	}
+	// Without --git-dir, a damaged clone would yield the workspace's commit.
+	commit, _ := git.Runner{Dir: dir, Flags: []string{"--git-dir=.git"}}.Line(ctx, "rev-parse", "--verify", "HEAD")
+	if !fact.IsFullCommit(commit) {
+		return ""
+	}
+	return commit
+}

@@ -1,0 +1,121 @@
+package pin
+
+import (
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// Plain Terraform keeps the modules that init has installed. So prod may have been applied with net 1.0.0 long after 1.1.0 was published,
+// and its first lock must not upgrade it. This file selects those versions and commits.
+
+// InstalledModule is a remote module that a plain init has installed in a directory.
+type InstalledModule struct {
+	Address string // such as module.app.module.net
+	Source  string // its package
+	Version string // the commit for a Git ref that may move. Empty if that is unknown: of several copies, init clones only the first
+}
+
+// addressesOf returns the addresses of the workspace's block that leads to a call. A local module is read once, however often it is
+// called, but init installs its calls under each address.
+func (c *Consumer) addressesOf(call config.RemoteCall) []string {
+	addresses, local := []string{call.Address}, slices.Concat(c.Config.Local, c.Config.InSource)
+	slices.SortStableFunc(local, func(a, b config.Call) int { return len(b.Address) - len(a.Address) }) // inner calls first
+	for _, read := range filter(local, func(l config.Call) bool { return l.Address != "" && isBelow(call.Address, l.Address) }) {
+		for _, address := range addresses {
+			for _, other := range filter(local, func(l config.Call) bool { return l.Dir == read.Dir && l.Address != read.Address }) {
+				if isBelow(address, read.Address) {
+					addresses = append(addresses, other.Address+strings.TrimPrefix(address, read.Address))
+				}
+			}
+		}
+	}
+	return addresses
+}
+
+// isBelow reports whether an address is inside the module of another. The source of a unit has no address, and contains all.
+func isBelow(address, parent string) bool {
+	return parent == "" || strings.HasPrefix(address, parent+".")
+}
+
+// installedFor returns the copies of a package that init may have installed for a call. Facts do not name the calls in a remote module.
+func (in Input) installedFor(c *Consumer, call config.RemoteCall, source string) []InstalledModule {
+	all := filter(in.Installed[c.LockDir()], func(m InstalledModule) bool { return m.Source == source })
+	if len(all) == 0 {
+		return nil
+	}
+	addresses := c.addressesOf(call)
+	return filter(all, func(m InstalledModule) bool {
+		return slices.ContainsFunc(addresses, func(address string) bool {
+			return call.IsNested && isBelow(m.Address, address) || !call.IsNested && m.Address == address
+		})
+	})
+}
+
+// InstalledVersions returns the versions that init has installed for the call of a use. Its constraint need not allow them.
+func (in Input) InstalledVersions(c *Consumer, use Use) []string {
+	return xslices.Map(in.installedFor(c, use.Call, use.Source), func(m InstalledModule) string { return m.Version })
+}
+
+// InstalledCommits returns the distinct commits that init has cloned of a Git ref, apart from those of deleted calls. The result does not
+// depend on the nested calls, which depend on the chosen commit.
+func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
+	if len(in.Installed[c.LockDir()]) == 0 {
+		return nil
+	}
+	for _, call := range filter(c.callsInDirectory(), func(call config.RemoteCall) bool { return !call.IsNested }) {
+		inside := call
+		inside.IsNested = true
+		for _, m := range slices.Concat(in.installedFor(c, call, ref), in.installedFor(c, inside, ref)) {
+			commits = append(commits, without(only(m.Version), commits)...)
+		}
+	}
+	return commits
+}
+
+// keptVersions returns the installed versions that a call of a registry module may keep. Calls with one site share a block, as do
+// nested calls with one constraint, so they all choose among the same versions.
+func (c chooser) keptVersions(consumer *Consumer, use Use) []string {
+	if len(c.Installed[consumer.LockDir()]) == 0 || c.libraries.hasStrayModules[consumer] {
+		return nil
+	}
+	versions := c.InstalledVersions(consumer, use)
+	for _, call := range consumer.callsInDirectory() {
+		if call.Site == use.Call.Site && sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package == use.Source {
+			versions = append(versions, c.InstalledVersions(consumer, Use{Requirement: use.Requirement, Call: call})...)
+		}
+	}
+	return filter(versions, func(version string) bool {
+		return c.answers.unrecalled[Requirement{Module, use.Source, version}] == nil
+	})
+}
+
+// keepCommit gives a directory the commit that init has installed of a branch. A directory has one commit, so it gets the tip if its calls
+// have several. It also does if a call is not installed from that branch, or is the source of a unit: plain tools would give it the tip.
+func (c chooser) keepCommit(consumer *Consumer, q branchQuestion, installed []string) commitChoice {
+	lacksCopy := func(call config.RemoteCall) bool {
+		return !call.IsNested && branchOf(call.Source, c.Now.Tool) == q.branch && len(c.installedFor(consumer, call, q.branch)) == 0
+	}
+	if len(installed) > 1 || slices.ContainsFunc(consumer.callsInDirectory(), lacksCopy) {
+		return c.askForTip(q)
+	}
+	choice := c.ask(q, askForHistory, func(tip module.Tip) string { return tip.Find(installed[0]) })
+	if choice.open == noInquiry && !choice.isMissing && (choice.commit == "" || choice.commit == c.answers.tips[q.branch].Commit) {
+		return c.askForTip(q) // the branch has not moved since, or a check would refuse the commit
+	}
+	return choice
+}
+
+// IsInstalled reports whether a call keeps the version that init has installed.
+func (use Use) IsInstalled() bool { return use.Kind == Module && use.origin == Untracked }
+
+// awaitsInstalled reports whether a directory with installed modules has a call that this run has failed to lock, as during an outage. It
+// gets no record yet, because the next run would then ignore those modules.
+func (p *Plan) awaitsInstalled(c *Consumer) bool {
+	return len(p.Installed[c.LockDir()]) > 0 && slices.ContainsFunc(c.Config.Calls, func(call config.RemoteCall) bool {
+		return call.Found == nil && p.answers.hasFailure(packageOfCall(call.Source, p.Now.Tool))
+	})
+}
