@@ -37,7 +37,7 @@ func TestDataFilesOfADownloadAreSetAside(t *testing.T) {
 		m.Version("1.1.0", "").Archive(without.TarGz(), 0)
 		repo.Branch("main", repo.Commit(without))
 		b.lock(net, branch)
-		b.serve(3, "init")
+		b.serve(0, "init")
 		for _, key := range []string{"version", "first", "second"} {
 			b.wantFile(key+"/policies/admin", "")
 			b.wantFile(".tfmirror-replaced/"+key+"/policies/admin", "admin")
@@ -85,7 +85,7 @@ func TestDataFilesOfADownloadAreSetAsideForAnOwnCommit(t *testing.T) {
 	pkg := &b.mirror.Modules[0]
 	recordstest.Write(t, b.path("."), recordstest.Module(pkg.Source, pkg.Package.Commit))
 	pkg.Source = module.AtCommit(pkg.Source, pkg.Package.Commit)
-	b.serve(2, "init")
+	b.serve(0, "init")
 	for _, key := range []string{"first", "second"} {
 		b.wantFile(key+"/policies/admin", "")
 		b.wantFile(".tfmirror-replaced/"+key+"/policies/admin", "admin")
@@ -99,7 +99,7 @@ func TestDataFilesOfAnUnrecordedDownloadAreSetAside(t *testing.T) {
 	b.lock(net)
 	b.write("main.tf", call("a", net, ""))
 	b.write(".terraform/modules/a/policies/admin", "admin")
-	b.serve(1, "get")
+	b.serve(0, "get")
 	b.wantFile("a/policies/admin", "")
 	b.wantFile(".tfmirror-replaced/a/policies/admin", "admin")
 }
