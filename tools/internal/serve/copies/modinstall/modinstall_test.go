@@ -234,7 +234,7 @@ func TestTakesOverFromTheTools(t *testing.T) {
 		// The tool's newer commit is no edit.
 		repo.Branch("main", repo.Commit(registry.Files{"main.tf": "# newer"}))
 		b.bare("init", "-upgrade")
-		b.serve(1, "init")
+		b.serve(0, "init")
 		b.wantFile("m/main.tf", "# locked")
 		b.wantFile(".tfmirror-replaced/m/main.tf", "# newer")
 
