@@ -61,7 +61,8 @@ func BenchmarkChangedUnits(b *testing.B) {
 			j.compareChanged(b, 10, "tree", func() *exec.Cmd { return j.command(b, j.helper, lockPattern+" --tree") })
 		})
 		b.Run(fmt.Sprint(units, "/terragrunt"), func(b *testing.B) {
-			j.compareChanged(b, 10, "terragrunt", func() *exec.Cmd { return j.command(b, terragrunt, "find --dag --filter=[HEAD~1...HEAD]") })
+			const find = "find --dag --filter=[HEAD~1...HEAD]"
+			j.compareChanged(b, 10, "terragrunt", func() *exec.Cmd { return j.command(b, terragrunt, find) })
 		})
 	}
 }

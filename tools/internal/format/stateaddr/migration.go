@@ -8,30 +8,15 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
-	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Reference returns the address as the -from flag of a root's init takes it, such as "s3:acme-state/app".
 func (a Address) Reference() string { return a.Backend + ":" + a.Location }
 
-// MigrationCommand returns the command that copies the state at an address to that of a root. It works in any checkout.
-func MigrationCommand(label string, from Address) string {
-	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", shell.Word(label), shell.Word(from.Reference()))
-}
-
-// MigrationAdvice says how a root gets the state from its old address. It must not be given while another root has that address,
-// since both roots would then manage the same resources.
-func MigrationAdvice(label string, from, to Address) string {
-	if !from.IsKnown() {
-		return fmt.Sprintf("To copy the state, save it with `state pull` at the old commit, then run: bazel run %s -- state push FILE", label)
-	}
-	advice := "To copy the state: " + MigrationCommand(label, from)
-	sharesServer := from.service() == to.service() && from.Server == to.Server && from.Tenant == to.Tenant
-	if from.Backend != tfcli.Local && !sharesServer {
-		advice += "\nAdd -from-config=NAME=VALUE for each other setting that the old backend needs, such as its region or endpoint"
-	}
-	return advice
+// SharesServer reports whether the settings that reach one address also reach another.
+func (a Address) SharesServer(b Address) bool {
+	return a.service() == b.service() && a.Server == b.Server && a.Tenant == b.Tenant
 }
 
 // locationForms undo the locators. A group is named after the setting that it has, or is the workspace. The first match counts.

@@ -25,7 +25,7 @@ type Candidates struct {
 	found    map[search]Group    // a cache
 }
 
-// stateName is the setting that tells the states of one kind of backend apart, such as the key in s3. Either part is empty if it is unknown.
+// stateName is the setting that tells the states of one kind of backend apart, such as the key in s3. An unknown part is empty.
 type stateName struct{ kind, name string }
 
 // place has the settings that say where such names are, each empty if it is unknown.

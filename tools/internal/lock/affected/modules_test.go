@@ -123,7 +123,9 @@ func TestDirectoryAboveOthers(t *testing.T) {
 	t.Parallel()
 	newRepository(t, texts{
 		"live/main.tf": backend("top"), "live/terraform.tfvars": "", "live/common.tfvars": "", "live/app/main.tf": backend("app"),
-	}).expect(edit{"live/main.tf live/terraform.tfvars", "live"}, edit{"live/app/main.tf", "live/app"}, edit{"live/common.tfvars", "live live/app"})
+	}).expect(
+		edit{"live/main.tf live/terraform.tfvars", "live"}, edit{"live/app/main.tf", "live/app"}, edit{"live/common.tfvars", "live live/app"},
+	)
 }
 
 func TestBackends(t *testing.T) {
@@ -145,7 +147,8 @@ func TestBackends(t *testing.T) {
 		"units/generated terragrunt s3", "units/local terragrunt local", "units/of-source terragrunt http", "units/own terragrunt s3",
 		"units/remote terragrunt unknown", "units/state terragrunt gcs",
 	}
-	if got := xslices.Map(listed, func(d Directory) string { return d.Directory + " " + d.Program + " " + d.Backend }); !slices.Equal(got, want) {
+	got := xslices.Map(listed, func(d Directory) string { return d.Directory + " " + d.Program + " " + d.Backend })
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -153,8 +156,9 @@ func TestBackends(t *testing.T) {
 func TestBrokenAndDeletedDirectories(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t, texts{
-		"README.md": "", "broken/main.tf": backend("broken") + "resource {", "module/main.tf": "", "unused/main.tf": "resource \"a\" \"b\" {\n  cloud {}\n}\n",
-		"old/main.tf": backend("old"), "old/data.txt": "", "app/main.tf": backend("app"), "unit/terragrunt.hcl": unit("../module"),
+		"README.md": "", "broken/main.tf": backend("broken") + "resource {", "module/main.tf": "",
+		"unused/main.tf": "resource \"a\" \"b\" {\n  cloud {}\n}\n",
+		"old/main.tf":    backend("old"), "old/data.txt": "", "app/main.tf": backend("app"), "unit/terragrunt.hcl": unit("../module"),
 	})
 	r.expect(edit{"README.md", ""}, edit{"unused/main.tf", "broken"})
 	r.write(texts{"old": gone, "unit": gone, "unused": gone, "app/main.tf": "terraform {\n  backend s3\" {\n"})

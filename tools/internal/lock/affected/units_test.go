@@ -18,8 +18,9 @@ func TestUnits(t *testing.T) {
 	newRepository(t, texts{
 		"modules/plain/main.tf": "", "policies/db.json": "", "other/main.tf": backend("other"),
 		"modules/db/main.tf": "terraform {\n  backend \"s3\" {}\n}\n" + gives(`[file("${path.module}/../../policies/db.json"), file("motd.md")]`),
-		"units/root.hcl":     "locals {\n  region = read_terragrunt_config(find_in_parent_folders(\"region.hcl\"))\n}\ninputs = local.region.locals\n",
-		"units/region.hcl":   "locals {}\n", "units/db.tfvars": "", "units/data/db/motd.md": "", "units/data/db/extra/main.tf": "",
+		"units/root.hcl": "locals {\n  region = read_terragrunt_config(find_in_parent_folders(\"region.hcl\"))\n}\n" +
+			"inputs = local.region.locals\n",
+		"units/region.hcl": "locals {}\n", "units/db.tfvars": "", "units/data/db/motd.md": "", "units/data/db/extra/main.tf": "",
 		"units/data/db/terragrunt.hcl": includesRoot + "\nterraform {\n  source = \"../../..//modules/db\"\n  extra_arguments \"values\" {\n" +
 			"    required_var_files = [\"${get_terragrunt_dir()}/../../db.tfvars\"]\n    optional_var_files = [\"../../more.tfvars\"]\n  }\n}\n",
 		"units/apps/api/terragrunt.hcl":  unit("../../../modules/plain", includesRoot, dependsOn("../../data/db")),
@@ -36,7 +37,8 @@ func TestUnits(t *testing.T) {
 // Each unit reaches files of another directory, which owns them. So a miss cannot pass as a file that nothing claims.
 func TestFilesOfUnits(t *testing.T) {
 	t.Parallel()
-	files := texts{"module/main.tf": "", "reader/main.tf": "variable \"f\" {}\n" + gives(`file("${var.f}/../named")`), "z/main.tf": backend("z")}
+	files := texts{"module/main.tf": "", "reader/main.tf": "variable \"f\" {}\n" + gives(`file("${var.f}/../named")`)}
+	files["z/main.tf"] = backend("z")
 	var edits []edit
 	for name, line := range map[string]string{
 		"secret":    `inputs = { a = sops_decrypt_file("../z/secret") }`,

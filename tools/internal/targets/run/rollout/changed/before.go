@@ -40,7 +40,8 @@ func (c *Change) Base() string { return c.Diff.Base.Name }
 
 // HasLostFiles reports whether the change has deleted a variable or backend file of a root, which then cannot be built.
 func (c *Change) HasLostFiles(d deployment.Deployment) bool {
-	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), func(name string) bool { return c.Status[c.Path(name)] == git.Deleted })
+	isDeleted := func(name string) bool { return c.Status[c.Path(name)] == git.Deleted }
+	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), isDeleted)
 }
 
 // Before returns the roots that the revision had. The graph has all of today's roots, and the evaluator is that of the working tree. With

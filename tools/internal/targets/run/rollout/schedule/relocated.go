@@ -105,7 +105,7 @@ func (r *Rollout) migration(root *Root) string {
 	if stateaddr.IsOutline(former) {
 		return r.migrationByFile(root)
 	}
-	advice := stateaddr.MigrationAdvice(root.Label, former, root.State) + "\n"
+	advice := deployment.MigrationAdvice(root.Label, former, root.State) + "\n"
 	if former.Backend == tfcli.Local {
 		advice += "Run it in the checkout that has the former state's file.\n"
 	}

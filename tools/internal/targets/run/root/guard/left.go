@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 )
@@ -174,7 +175,7 @@ func (g *Plans) explain(l inventory.Left, address stateaddr.Address, f finding) 
 	if i := slices.IndexFunc(roots, func(e inventory.Entry) bool { return e.IsWhole() && e.HasAddress(l.State) }); i >= 0 {
 		lines = append(lines, roots[i].Label+" has that address now, so first give it another.")
 	} else {
-		lines = append(lines, stateaddr.MigrationAdvice(label, address, b.Address()))
+		lines = append(lines, deployment.MigrationAdvice(label, address, b.Address()))
 	}
 	return strings.Join(append(lines, g.startAnew(l, label)), "\n")
 }

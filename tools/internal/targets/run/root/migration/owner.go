@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 	"rules_tf_mirror/tools/internal/targets/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
@@ -61,7 +61,7 @@ func ExplainChange(b *backend.Binding) (advice string, err error) {
 func Ambiguous(b *backend.Binding, sources []Source) error {
 	var commands []string
 	for _, source := range sources {
-		commands = append(commands, stateaddr.MigrationAdvice(b.Target.Label, source.Address, b.Address()))
+		commands = append(commands, deployment.MigrationAdvice(b.Target.Label, source.Address, b.Address()))
 	}
 	return fmt.Errorf("%w: several states could be that of %s. Choose one:\n%s", backend.ErrBypassedState, b.Target.Label, strings.Join(commands, "\n"))
 }

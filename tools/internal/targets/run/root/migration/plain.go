@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/root/backend"
 )
 
@@ -33,5 +34,5 @@ func NotCopied(b *backend.Binding, source Source, address stateaddr.Address) err
 	t := b.Target
 	return fmt.Errorf("%w: %s has no resources in %s, and plain %s is initialized with %s, which may be another environment's.\n"+
 		"%s\nIf that is not the state of %[2]s, add any -backend-config of your init to: bazel run %[2]s -- init -reconfigure",
-		backend.ErrMigration, t.Label, address, t.Tool, source.Address, stateaddr.MigrationAdvice(t.Label, source.Address, address))
+		backend.ErrMigration, t.Label, address, t.Tool, source.Address, deployment.MigrationAdvice(t.Label, source.Address, address))
 }
