@@ -6,33 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/shell"
-	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
-
-func TestFirstUnitAsksForItsShortCommand(t *testing.T) {
-	w := newPatternTeam(t)
-	w.root("prod")
-	advice := "tools/install " + shell.Word(fsutil.RealPath(w.dir)) + "\n"
-	expect := func(count int, args ...string) {
-		t.Helper()
-		w.expectMentions(w.lock(0, args...), map[string]int{advice: count})
-	}
-	w.write(shortcommand.Dir+"/tflock", "")
-	expect(0)
-
-	w.write("library/main.tf", "")
-	w.write("unit/terragrunt.hcl", deploys("../library"))
-	expect(1)
-	expect(0, "--check")
-
-	w.write(shortcommand.Dir+"/terragrunt", "")
-	expect(0)
-
-	w.git("clean", "--force", "-d", shortcommand.Dir) // as with git_override
-	expect(0)
-}
 
 func TestSwitchOfToolWarnsOnceOfConvertedFiles(t *testing.T) {
 	w := newPatternTeam(t)

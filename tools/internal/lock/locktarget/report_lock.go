@@ -85,8 +85,7 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 	}
 
 	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Lock.Source.Warnings(),
-		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked),
-		missingTerragruntScript(g))
+		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked))
 	overruled, _ := c.plan.OverruledBlocks() // checkWritable has stopped a run that writes
 	r.Notes = slices.Concat(r.Notes, overruled, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
 	return r, nil
