@@ -15,10 +15,11 @@ import (
 
 // graph has the dependencies between deployed directories, by their names.
 type graph struct {
-	links   []statelink.Link    // a reader follows its upstream
-	guesses []statelink.Link    // likewise, unless that would close a cycle. They select nothing by themselves
-	readers map[string][]string // those whose plan may change with a directory, or with a group
-	doubts  map[string][]string // warnings, by the directory whose dependency is unknown
+	links   []statelink.Link             // a reader follows its upstream
+	guesses []statelink.Link             // likewise, unless that would close a cycle. They select nothing by themselves
+	readers map[string][]string          // those whose plan may change with a directory, or with a group
+	doubts  map[string][]string          // warnings, by the directory whose dependency is unknown
+	groups  map[string][]statelink.Group // of the states that each directory may read
 }
 
 // groupPrefix begins the name of a group: a node that all its members lead to. With an edge for each pair of a member and a reader, the
@@ -26,7 +27,7 @@ type graph struct {
 const groupPrefix = "\x00"
 
 func newGraph(top string, all []*deployed) graph {
-	g := graph{readers: map[string][]string{}, doubts: map[string][]string{}}
+	g := graph{readers: map[string][]string{}, doubts: map[string][]string{}, groups: map[string][]statelink.Group{}}
 	g.addStates(all)
 	names := xslices.Map(all, func(d *deployed) string { return d.name })
 	isDeployed := xslices.Set(names)
@@ -136,9 +137,10 @@ func (g *graph) add(l statelink.Link, readsOutputs bool) {
 	}
 }
 
-// addGroup notes that a directory may read the state of any member of a group. That selects it, but gives it no place in the order.
+// addGroup notes that a directory may read the state of any member of a group.
 func (g *graph) addGroup(reader string, group statelink.Group) {
 	name := groupPrefix + group.Name
+	g.groups[reader] = append(g.groups[reader], group)
 	if len(g.readers[name]) == 0 {
 		for _, member := range group.Labels {
 			g.readers[member] = append(g.readers[member], name)

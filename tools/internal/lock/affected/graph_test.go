@@ -21,8 +21,12 @@ func TestStatesThatTheShellCompletes(t *testing.T) {
 		"external/main.tf": partial("external") + readsKey("elsewhere"),
 		"any/main.tf":      partial("any") + "variable \"key\" {}\n" + readsState("{ key = var.key }"),
 	})
-	r.expect(edit{"network/main.tf", "any network app by-space"}, edit{"other/main.tf", "any other"}, edit{"gcs/main.tf", "gcs"})
-	if _, warnings, _ := r.list(""); len(warnings) != 1 || !strings.Contains(warnings[0], "any/main.tf") {
+	r.expect(edit{"network/main.tf", "network app by-space any"}, edit{"other/main.tf", "other any"}, edit{"gcs/main.tf", "gcs"})
+	listed, warnings, _ := r.list("")
+	if last := listed[len(listed)-1]; !slices.Equal(last.After, []string{"app", "by-space", "external", "network", "other"}) {
+		t.Errorf("got %+v last, want any, which may read every state in s3", last)
+	}
+	if len(warnings) != 1 || !strings.Contains(warnings[0], "any/main.tf") {
 		t.Errorf("got the warnings %q, want one about any", warnings)
 	}
 }
@@ -62,7 +66,7 @@ func TestUpstreamsOfUnresolvedReferences(t *testing.T) {
 		"a variable file of a unit": {texts{
 			"z/main.tf": backend("z"), "a/terragrunt.hcl": unit("../source"), "a/prod.tfvars": `key = "z"`,
 			"source/main.tf": "variable \"key\" { default = \"other\" }\n" + readsState(`{ bucket = "states", key = var.key }`),
-		}, edit{"z/main.tf", "a z"}},
+		}, edit{"z/main.tf", "z a"}},
 	} {
 		t.Run(name, func(t *testing.T) { newRepository(t, c.files).expect(c.edit) })
 	}

@@ -23,7 +23,8 @@ func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]s
 			strings.Join(buildtree.Sorted(xslices.Map(cyclic, statelink.Link.String)), ", "))
 	}
 	names := slices.SortedFunc(maps.Keys(ranks), func(a, b string) int {
-		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(stage(a), stage(b)), strings.Compare(a, b))
+		byDoubt := cmp.Compare(min(1, len(g.doubts[a])), min(1, len(g.doubts[b])))
+		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(stage(a), stage(b)), byDoubt, strings.Compare(a, b))
 	})
 	after = listedUpstreams(order, ranks)
 	doubted := map[string][]string{}
@@ -39,7 +40,24 @@ func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]s
 	if len(lines) > 0 {
 		warnings = append(warnings, "the order may be wrong, because some dependencies are unknown:"+abridged.Lines(lines))
 	}
-	return inOrder(names, after), after, warnings
+	sorted = inOrder(names, after)
+	g.addPossibleUpstreams(sorted, after)
+	return sorted, after, warnings
+}
+
+// addPossibleUpstreams lets a directory with an unknown dependency follow the earlier ones that it may read, so that a pipeline waits for
+// their outputs. Two such directories do not wait for each other, or a first deployment would need a round for each.
+func (g graph) addPossibleUpstreams(sorted []string, after map[string][]string) {
+	isEarlier := map[string]bool{}
+	for _, name := range sorted {
+		if isEarlier[name] = len(g.doubts[name]) == 0; isEarlier[name] {
+			continue
+		}
+		for _, group := range g.groups[name] {
+			after[name] = slices.Concat(after[name], xslices.Filter(group.Labels, func(member string) bool { return isEarlier[member] }))
+		}
+		after[name] = buildtree.Sorted(after[name])
+	}
 }
 
 // stage is 1 for a path with a word for production, and otherwise 0.

@@ -71,7 +71,7 @@ func TestUncomputableUnits(t *testing.T) {
 		"source/terragrunt.hcl":     "terraform {\n  source = get_env(\"A\")\n}\n",
 		"dependency/terragrunt.hcl": unit("../module", "dependency \"it\" {\n  config_path = get_env(\"A\")\n}"),
 	}).expect(
-		edit{"README.md", ""}, edit{"z/terragrunt.hcl", "config dependency source z"}, edit{"z/data", "config dependency file loop source z"},
+		edit{"README.md", ""}, edit{"z/terragrunt.hcl", "config source z dependency"}, edit{"z/data", "config file loop source z dependency"},
 	)
 }
 
