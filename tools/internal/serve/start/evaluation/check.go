@@ -3,6 +3,7 @@ package evaluation
 import (
 	"context"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -118,10 +119,34 @@ func (e evaluated) checkHistory(ctx context.Context, base, buildFile string) err
 			return unsupported("%s differs from the base", fsutil.Relative(e.Workspace, file))
 		}
 	}
+	if err := e.checkModes(ctx, before.commit, paths); err != nil {
+		return err
+	}
 	if e.module.hasOtherDeps && !e.keepsFactsOfOtherModules(before) {
 		return unsupported("another Bazel module may require a package that only the base has locked")
 	}
 	return nil
+}
+
+// checkModes fails if one of some files, or the file that it links to, has gained or lost its executable bit, or if such a link has
+// changed. Bazelisk runs tools/bazel only if it is executable.
+func (c checkout) checkModes(ctx context.Context, base *git.Revision, paths []string) error {
+	var pathspecs []string
+	for _, file := range paths {
+		for _, file := range []string{file, fsutil.RealPath(file)} {
+			if fsutil.IsWithin(c.Workspace, file) && fsutil.Exists(file) {
+				pathspecs = append(pathspecs, ":(literal)"+fsutil.Relative(c.Workspace, file))
+			}
+		}
+	}
+	changes, err := base.Changes(ctx, pathspecs...)
+	for _, name := range slices.Sorted(maps.Keys(changes)) {
+		info, statErr := os.Stat(filepath.Join(c.Workspace, name))
+		if old := changes[name].OldMode; statErr != nil || old == git.SymlinkMode || (old == "100755") != (info.Mode()&0o100 != 0) {
+			return unsupported("%s differs from the base", name)
+		}
+	}
+	return err
 }
 
 // hasOnlyGainedFacts reports whether a commit requires the same packages as the checkout, but lacks a fact. The check then fails if a build
@@ -178,14 +203,18 @@ func (c checkout) at(ctx context.Context, revision string, more ...string) (chec
 	}
 	texts, err := commit.ReadThroughLinks(ctx, names)
 	c.files, c.Warn = newFiles(c.Workspace, func(string) {}), func(string) {}
+	c.commit, c.exists = commit, map[string]bool{}
 	for _, name := range names {
-		c.files.texts[filepath.Join(c.Workspace, name)] = string(texts[name])
+		file := filepath.Join(c.Workspace, name)
+		text, exists := texts[name]
+		c.files.texts[file], c.exists[file] = string(text), exists
 	}
 	return c, err
 }
 
 // differs compares a file with that of a result of at. Git may have converted its line endings. A file outside the workspace is the same.
 func (c checkout) differs(other checkout, file string) bool {
-	text, _ := c.files.read(file) // a missing file equals an empty one
-	return strings.ReplaceAll(text, "\r\n", "\n") != strings.ReplaceAll(other.files.texts[file], "\r\n", "\n")
+	text, err := c.files.read(file)
+	return (err == nil) != other.exists[file] ||
+		strings.ReplaceAll(text, "\r\n", "\n") != strings.ReplaceAll(other.files.texts[file], "\r\n", "\n")
 }

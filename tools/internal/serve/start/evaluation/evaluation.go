@@ -14,11 +14,13 @@
 package evaluation
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
@@ -29,6 +31,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/remember"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/bazel"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 const (
@@ -57,6 +60,7 @@ type result struct {
 	LocalTool string // of tf.local, as the manifest has it
 
 	RelativeImports []string // see bazelrc.Options
+	OwnArchives     []string // see checkout.ownArchives
 }
 
 // Settings returns what `:with_mirror_on_demand` would give the wrapper, except that the packages come from the store.
@@ -82,6 +86,10 @@ func Settings(r Request) (wrapper.Settings, error) {
 		return wrapper.Settings{}, err
 	}
 	s := remembered.Settings
+	if touched, today := remember.NoteOf(key, "touched"), time.Now().UTC().Format(time.DateOnly); touched.Read() != today {
+		touchArchives(s.Store, s, remembered.OwnArchives) // a result may be remembered for months
+		touched.Write(today)
+	}
 	if s.Program, err = localProgram(remembered.LocalTool); err != nil {
 		return s, err
 	}
@@ -109,7 +117,7 @@ func evaluate(r Request, watch func(file string)) (evaluated, error) {
 	s, err := c.runExtension(rules)
 	e := evaluated{c, s, rules}
 	if err == nil {
-		e.touchArchives()
+		touchArchives(e.store(), e.Settings, e.ownArchives())
 	}
 	return e, err
 }
@@ -120,12 +128,18 @@ func (e evaluated) store() *store.Store {
 
 // touchArchives does what Bazel would for the files that it takes from a cache, because jobs prune their caches by age. It covers every
 // locked package, since the next job may plan another directory.
-func (e evaluated) touchArchives() {
-	s := e.store()
-	s.TouchArchives(e.Settings.Mirror, e.Settings.Programs)
-	for _, t := range e.module.tags["tfmirror"] {
-		s.Archives.Touch(textOf(entriesOf(t.attrs["sha256"])[hostPlatform]))
+func touchArchives(in *store.Store, s wrapper.Settings, ownArchives []string) {
+	in.TouchArchives(s.Mirror, s.Programs)
+	in.Archives.Touch(ownArchives...)
+}
+
+// ownArchives returns the checksums of our rules and of the helper.
+func (c checkout) ownArchives() []string {
+	checksums := []string{hex.EncodeToString(c.rulesChecksum())}
+	for _, t := range c.module.tags["tfmirror"] {
+		checksums = append(checksums, textOf(entriesOf(t.attrs["sha256"])[hostPlatform]))
 	}
+	return checksums
 }
 
 func (e evaluated) result() (result, error) {
@@ -142,7 +156,7 @@ func (e evaluated) result() (result, error) {
 	if err == nil && !e.files.areUnchanged() { // the record must describe what the extension has read
 		err = errors.New("a file has changed meanwhile")
 	}
-	r := result{Settings: s, RelativeImports: e.options.relativeImports}
+	r := result{Settings: s, RelativeImports: e.options.relativeImports, OwnArchives: e.ownArchives()}
 	if e.Tool.SHA256 == "" { // //tf:version overrules tf.local
 		r.LocalTool = e.request.LocalTool
 	}
@@ -155,6 +169,9 @@ type checkout struct {
 	files   *files
 	module  moduleFile
 	options options
+
+	commit *git.Revision   // only in a result of at
+	exists map[string]bool // the files that this commit has, by path
 }
 
 // readCheckout reads all of its files, even after an error.

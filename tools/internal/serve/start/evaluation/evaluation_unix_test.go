@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -296,25 +297,41 @@ func TestBazelDecides(t *testing.T) {
 // Jobs prune their caches by age, as Bazel touches what it uses.
 func TestLockedArchivesAreTouched(t *testing.T) {
 	b := newBed(t)
+	b.warnAtEachEvaluation()
 	const helper = otherSigner + "000000000000000000000000"
 	cached := store.ArchivePath(b.Cache, strings.ToLower(helper))
 	b.Write(cached, "")
 	b.Append("MODULE.bazel", fmt.Sprintf(`use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror").cached(sha256 = {%q: %q})`,
 		evaluationtest.Platform, strings.ToLower(helper)))
 	isUsed := map[string]bool{
-		cached: true, b.LockTool("terraform", "1.5.7"): true, b.LockProvider(evaluationtest.Widget, "1.0.0"): true,
+		cached: true, b.LockTool("terraform", "1.9.5"): true, b.LockProvider(evaluationtest.Widget, "1.0.0"): true,
 		b.LockProvider(gadget, "2.0.0"): false,
 	}
-	old := time.Unix(1, 0)
-	for file := range isUsed {
-		b.Must(os.Chtimes(file, old, old))
-	}
-	b.settings()
-	for file, want := range isUsed {
-		if info, err := os.Stat(file); err != nil || info.ModTime().After(old) != want {
-			t.Errorf("%s: want touched: %t (%v)", file, want, err)
+	archive := fsutil.Load(b.Path(evaluationtest.Archive))
+	rules := store.ArchivePath(b.Cache, fmt.Sprintf("%x", sha256.Sum256([]byte(archive))))
+	b.Write(rules, archive)
+	isUsed[rules] = true
+	wantTouch := func(when string, isDue bool) {
+		old := time.Unix(1, 0)
+		for file := range isUsed {
+			b.Must(os.Chtimes(file, old, old))
+		}
+		b.settings()
+		for file, isUsed := range isUsed {
+			if info, err := os.Stat(file); err != nil || info.ModTime().After(old) != (isUsed && isDue) {
+				t.Errorf("%s: %s: want touched: %t (%v)", when, file, isUsed && isDue, err)
+			}
 		}
 	}
+	wantTouch("at first", true)
+
+	b.settle()
+	synctest.Test(t, func(*testing.T) {
+		wantTouch("on another day", true)
+		wantTouch("on the same day", false)
+		time.Sleep(24 * time.Hour)
+		wantTouch("on the next day", true)
+	})
 }
 
 func TestHelperOfOtherSourcesDoesNotEvaluate(t *testing.T) {
@@ -326,30 +343,36 @@ func TestHelperOfOtherSourcesDoesNotEvaluate(t *testing.T) {
 	}
 }
 
-// A warning shows that the extension has run.
-func TestResultIsRememberedUntilAFileChanges(t *testing.T) {
-	b := newBed(t)
+// warnAtEachEvaluation makes a warning show that the extension has run.
+func (b *bed) warnAtEachEvaluation() {
 	b.Download(`signers = {"acme/unused": ["` + otherSigner + `"], "acme/widget": ["` + evaluationtest.Signer + `"]}`)
-	isRemembered := func() bool {
-		b.warnings = nil
-		b.settings()
-		return len(b.warnings) == 0
-	}
-	settle := func() {
-		for deadline := time.Now().Add(time.Minute); !isRemembered(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("the result is never remembered")
-			}
+}
+
+func (b *bed) isRemembered() bool {
+	b.warnings = nil
+	b.settings()
+	return len(b.warnings) == 0
+}
+
+func (b *bed) settle() {
+	for deadline := time.Now().Add(time.Minute); !b.isRemembered(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			b.Fatal("the result is never remembered")
 		}
 	}
+}
+
+func TestResultIsRememberedUntilAFileChanges(t *testing.T) {
+	b := newBed(t)
+	b.warnAtEachEvaluation()
 	for _, name := range []string{"MODULE.bazel", "MODULE.bazel.lock", "providers.json", ".bazelrc", "tools/bazel"} {
-		settle()
-		if b.Append(name, ""); isRemembered() {
+		b.settle()
+		if b.Append(name, ""); b.isRemembered() {
 			t.Errorf("%s has changed, and the result is remembered", name)
 		}
 	}
 
-	settle()
+	b.settle()
 	file := b.Path("tf.MODULE.bazel")
 	before, err := os.Stat(file)
 	b.Must(err)
@@ -394,6 +417,12 @@ func TestWhichRunsOfTheLockTargetNeedNoBazel(t *testing.T) {
 		b.Facts["resolve/"+evaluationtest.Widget+"/~> 1.0"] = map[string]string{"version": "1.0.0"}
 		b.SaveFacts()
 	}
+	wraps := func(b *bed) { b.Write("tools/bazel", "") }
+	enables := func(b *bed) { b.Must(os.Chmod(b.Path("tools/bazel"), 0o755)) }
+	links := func(b *bed) {
+		b.Write("tools/a.sh", "")
+		b.Must(os.Symlink("a.sh", b.Path("tools/bazel")))
+	}
 	for name, c := range map[string]struct {
 		before, after func(*bed)
 		want          string
@@ -411,6 +440,10 @@ func TestWhichRunsOfTheLockTargetNeedNoBazel(t *testing.T) {
 		"the BUILD file":           {all(), appends("BUILD.bazel", ""), noBase},
 		"the choice of Bazel":      {all(), appends(".bazelversion", "7.0.0"), noBase},
 		"an rc file":               {all(), appends(".bazelrc", "common --later"), noBase},
+		"the same wrapper":         {all(links, enables), all(), every},
+		"an empty wrapper":         {all(), all(wraps, enables), noBase},
+		"a wrapper's mode":         {wraps, all(enables, commits), noBase},
+		"a linked wrapper's mode":  {links, all(enables, commits), noBase},
 		"a local module":           {appends("MODULE.bazel", `local_path_override(module_name = "a", path = "a")`), all(), "view"},
 		"an overridden module":     {appends(".bazelrc", "common --override_module=a=/a"), all(), "view"},
 		"an attribute":             {replaces("BUILD.bazel", "(name", "(lock_files = True, name"), all(), ""},

@@ -41,11 +41,20 @@ func (c checkout) readRules() (rulesarchive.Files, error) {
 	return rules, nil
 }
 
-// findArchive looks where Bazel would before it downloads. Any file with the checksum will do.
-func (c checkout) findArchive() ([]byte, error) {
+// rulesChecksum returns the SHA-256 of our archive, or nil if its integrity is something else.
+func (c checkout) rulesChecksum() []byte {
 	encoded, isSHA256 := strings.CutPrefix(c.module.integrity, "sha256-")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
 	if !isSHA256 || err != nil || len(sum) != sha256.Size {
+		return nil
+	}
+	return sum
+}
+
+// findArchive looks where Bazel would before it downloads. Any file with the checksum will do.
+func (c checkout) findArchive() ([]byte, error) {
+	sum := c.rulesChecksum()
+	if sum == nil {
 		return nil, unsupported("the integrity of %s is no SHA-256", moduleName)
 	}
 	var candidates []string
@@ -59,7 +68,6 @@ func (c checkout) findArchive() ([]byte, error) {
 	}
 	for _, file := range candidates {
 		if archive, _ := os.ReadFile(file); sha256.Sum256(archive) == [sha256.Size]byte(sum) {
-			store.Archives(c.options.caches).Touch(hex.EncodeToString(sum))
 			return archive, nil
 		}
 	}
