@@ -36,3 +36,20 @@ func TestLockedKeepsBazelFromWritingTheLockFile(t *testing.T) {
 		d.equal(line, want, strings.Join(strings.Fields(fsutil.Load(d.outside+"/modes")), " "))
 	}
 }
+
+// waitingBazel goes on only after the user has seen its first line. It then fails in error mode.
+const waitingBazel = `#!/bin/bash -p
+[[ $* != *--lockfile_mode=off* ]] || exec echo executable: ~/helper
+echo waiting >&2
+until grep -q waiting ~/messages; do ((SECONDS < 30)) || exit 9; sleep 0.05; done
+printf 'ERROR: outdated\nUse --lockfile_mode=update\n' >&2
+exit 48
+`
+
+func TestLockedShowsBazelsProgressAtOnce(t *testing.T) {
+	d := newDesk(t)
+	testtools.WriteScript(t, d.outside+"/waiting", waitingBazel)
+	testtools.WriteScript(t, d.outside+"/locked/with_mirror", "#!/bin/sh\necho ran >&2\n")
+	d.run("BAZEL=~/waiting with_mirror --locked make 2>~/messages")
+	d.equal("the messages", "waiting\nran\n", fsutil.Load(d.outside+"/messages"))
+}
