@@ -151,7 +151,9 @@ func (p pipeline) checkRefusals() {
 	p.replace("ci/plan", "--root=//live/...", "--root=//live/... "+strings.Join(advice, " "))
 	p.write("live/a/terragrunt.hcl", unitOf(readerModule)+fmt.Sprintf(readsUnit, "../bare"))
 	p.merge("tflock")
-	p.wantJob("plan", 1, "Planning", "live/a")
+	if out := p.wantJob("plan", 1, "Planning"); !strings.Contains(out, "live/a would be applied with the mock outputs of ") {
+		p.t.Fatalf("the job has failed for another reason:\n%s", out)
+	}
 }
 
 const includesRoot = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n"

@@ -1,11 +1,15 @@
 package e2e
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v4"
 
 	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tests/harness/testtools"
@@ -47,6 +51,7 @@ func TestManualShowsPipelineScripts(t *testing.T) {
 // pipelineFixture has a repository with stand-ins for the short commands. tflock lists the directories in $LISTED, or three without a
 // base, and adds the members in $MORE to the last. Each plan writes the same file into a shared module, and its apply needs its own.
 // The plan of $OUTPUTS changes an output. The command in $FAILING fails. The Terraform on PATH must never run.
+// The function unit makes app a unit with a rendered configuration. Its dependency has the outputs in $STATE.
 const pipelineFixture = `
 git init --quiet --bare ../origin
 git init --quiet --initial-branch=main
@@ -86,6 +91,20 @@ export PLAN_KEY=made-up LISTED=
 merge() { git add --all; git commit -q --allow-empty -m a; git push -q origin main; }
 plan() { git clean -dfxq --exclude=plans.enc; git fetch -q --prune; ci/plan applied >&2 || echo "plan: $?"; }
 apply() { git clean -dfxq --exclude=plans.enc; : >../applied; ci/apply >&2 || echo "apply: $?" >>../applied; cat ../applied; }
+unit() {
+  cat >.rules_tf_mirror/bin/terragrunt <<'END'
+#!/bin/bash
+case $1 in
+  render) echo "{$CONFIG}" ;;
+  output) echo "{$STATE}" ;;
+  *) exec "${0%/*}/terraform" "$@" ;;
+esac
+END
+  chmod +x .rules_tf_mirror/bin/terragrunt; merge
+  CONFIG=$1 LISTED=${2-net,app} MORE='"program": "terragrunt"' plan
+  [[ ! -e plans.enc ]] || apply
+}
+mocks() { unit '"dependency": {"net": {"config_path": "../net", "mock_outputs": {"id": "mock"}'"${1:+, $1}}}"; }
 saved() { [[ ! -e plans.enc ]] || echo saved; }
 `
 
@@ -105,6 +124,7 @@ func TestPipelineScripts(t *testing.T) {
 	sh(pipelineFixture + "merge")
 
 	const all, refused = "net app web site", "plan: 1"
+	const allowed = `"mock_outputs_allowed_terraform_commands": `
 	for _, c := range []struct{ name, script, want string }{
 		{"the first run", "plan; if grep -q secret plans.enc; then exit 1; fi; apply", all},
 		{"no change", "plan; saved", ""},
@@ -129,9 +149,61 @@ func TestPipelineScripts(t *testing.T) {
 		{"an output without a reader", "merge; LISTED=net,app OUTPUTS=app plan; apply", "net app"},
 		{"an output with two readers in a row", "merge; LISTED='net,app,web site' OUTPUTS=net plan; apply", "net apply: 10"},
 		{"the next round", "plan; apply; git fetch -q; git rev-list origin/applied..HEAD", all},
+		{"GitLab without plans", "plan; (" + gitLabJobs(t)["apply"] + ") >&2 || echo $?", ""},
+
+		{"an excluded unit", `unit '"exclude": {"if": true, "actions": ["all"]}'`, "net"},
+		{"only an excluded unit", `unit '"exclude": {"if": true, "actions": ["apply"]}' app`, ""},
+		{"a flag that is off", `unit '"exclude": {"if": false, "actions": ["all"]}'`, "net app"},
+		{"another excluded action", `unit '"exclude": {"if": true, "actions": ["destroy"]}'`, "net app"},
+		{"mocks beside outputs", `export STATE='"id": {}'; mocks`, "net app"},
+		{"mocks without outputs", `mocks '` + allowed + `["apply"]'`, refused},
+		{"skipped outputs", `export STATE='"id": {}'; mocks '"skip": true'`, refused},
+		{"a disabled dependency", `export STATE='"id": {}'; mocks '"enabled": false, ` + allowed + `["plan"]'`, refused},
+		{"mocks that are meant for the apply", `mocks '"skip": true, ` + allowed + `["plan", "apply"]'`, "net app"},
+		{"skipped outputs without mocks", `unit '"dependency": {"net": {"config_path": "../net", "skip": true}}'`, "net app"},
 	} {
 		if got := sh(c.script); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// A pull request can read PLAN_KEY and name any commit in its plans, so only GitHub's record of the run shows where they come from.
+func TestManualShowsWorkflowThatChecksTheApprovedRun(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("jq"); err != nil {
+		t.Skip("the workflow needs jq")
+	}
+	type step struct{ Run, Uses string }
+	var workflow struct {
+		Jobs map[string]struct{ Steps []step }
+	}
+	if err := yaml.Unmarshal([]byte(blockUnder(t, "integrations/github-actions.md", "Add the workflow", "yaml")), &workflow); err != nil {
+		t.Fatal(err)
+	}
+	steps := workflow.Jobs["apply"].Steps
+	download := slices.IndexFunc(steps, func(s step) bool { return strings.HasPrefix(s.Uses, "actions/download-artifact@") })
+	const gh = `gh() { [[ $2 == repos/acme/infra/actions/runs/7* ]] && echo "$RECORD"; }; `
+	const record = `{"head_sha": "abc", "head_branch": "main", "head_repository": {"full_name": "acme/infra"}, "event": "push"}`
+	for name, c := range map[string]struct {
+		id, old, new string
+		isAccepted   bool
+	}{
+		"a push":         {isAccepted: true},
+		"a manual start": {old: "push", new: "workflow_dispatch", isAccepted: true},
+		"a pull request": {old: "push", new: "pull_request"},
+		"another commit": {old: "abc", new: "def"},
+		"another branch": {old: "main", new: "topic"},
+		"a fork":         {old: "acme", new: "other"},
+		"an unknown run": {id: "8"},
+		"a path":         {id: "7/attempts/1"},
+		"two lines":      {id: "7\n8"},
+	} {
+		cmd := exec.CommandContext(t.Context(), "bash", "-ec", gh+steps[download-1].Run)
+		cmd.Env = isolate.Environ(t.TempDir(), "GITHUB_SHA=abc", "GITHUB_REPOSITORY=acme/infra", "RUN="+cmp.Or(c.id, "7"),
+			"RECORD="+strings.Replace(record, c.old, c.new, 1))
+		if out, err := cmd.CombinedOutput(); (err == nil) != c.isAccepted {
+			t.Errorf("%s: want accepted: %t, got %v: %s", name, c.isAccepted, err, out)
 		}
 	}
 }

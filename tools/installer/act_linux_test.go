@@ -30,6 +30,7 @@ func TestWorkflowsWithAct(t *testing.T) {
 			archiveDir + "/bin/with_mirror": "#!/bin/bash\nexec \"${@:2}\"\n",
 		})
 		f.sh("cd repository; chmod +x ci/* .rules_tf_mirror/bin/*; git add .; git commit -qm pipeline")
+		f.sh("mkdir artifact-9-plans; echo forged >artifact-9-plans/plans.enc")
 		const (
 			withGo = "go 1.26.3"
 			manual = "workflow_dispatch"
@@ -63,6 +64,10 @@ func TestWorkflowsWithAct(t *testing.T) {
 			{
 				name: "failed apply", workflow: pipeline, event: manual, approvedRun: "8", variable: "APPLY_CODE=1", fails: true,
 				want: slices.Concat(export, apply),
+			},
+			{
+				name: "plans of a pull request", workflow: pipeline, event: manual, approvedRun: "9", fails: true,
+				want: slices.Concat(export, []string{"go"}),
 			},
 			{
 				name: "own cache", restoresNothing: true,
