@@ -66,7 +66,7 @@ func newOwnTargetsProject(t *testing.T) *project {
 	p.must(p.ws.Append(".gitignore", ".terraform.lock.hcl\n*.tfstate*\n"))
 	const pet = "resource \"demo_pet\" \"pet\" { prefix = module.label.text }\n"
 	p.write("live/main.tf", required("~> 1.0")+callOf("label", "acme/label/demo", "~> 1.0")+pet+"module \"lib\" { source = \"../lib\" }\n")
-	p.write("lib/main.tf", "resource \"terraform_data\" \"db\" {}\n")
+	p.write("lib/main.tf", required("~> 1.0")+"resource \"terraform_data\" \"db\" {}\n")
 	p.write("lib/BUILD.bazel", "load(\"@rules_tf_mirror//tf:defs.bzl\", \"tf_module\")\n\n"+
 		"tf_module(name = \"lib\", visibility = [\"//visibility:public\"])\n")
 	p.publishLabel("1.0.0")
@@ -144,6 +144,14 @@ func checkLockedVersionsInLinkTrees(p *project) {
 		ownWithMirror, "$(execpath "+ownWithMirror+") "+strings.Replace(plan, "2>&1", "> $@ 2>&1", 1)))
 	p.pass("build", "//own")
 	wantVersionsOfLive(p.t, p.read("bazel-bin/own/plan.txt"))
+
+	// The shared module has no file of its own, and two versions of the mirror satisfy it.
+	p.write("own/BUILD.bazel", fmt.Sprintf(`genrule(name = "own", srcs = ["//lib"], outs = ["init.txt"], tools = [%q], cmd = %q)`,
+		ownWithMirror, "$(execpath "+ownWithMirror+") --locked terraform -chdir=lib init > $@"))
+	p.pass("build", "//own")
+	if output := p.read("bazel-bin/own/init.txt"); !strings.Contains(output, "acme/demo v1.1.0") {
+		p.t.Errorf("lib does not run its locked version:\n%s", output)
+	}
 }
 
 var versionsInOutput = regexp.MustCompile(`"label [\d.]+"|provider \S+/demo v[\d.]+`)

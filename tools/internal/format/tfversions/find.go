@@ -28,6 +28,8 @@ type Checkout struct {
 	Dir  string // of the workspace
 	Top  string // the directory of providers.json, relative to Dir
 	Tool provider.Tool
+
+	TopFile string // if set, the path of a copy that is read in place of the file in Top. It is empty if there is no such file
 }
 
 // Record returns that of a directory of the workspace, or nil if it has none.
@@ -80,9 +82,13 @@ func (c Checkout) section(holder, dir string) (*Record, error) {
 // read returns the file of a directory. It is nil if the file is missing, or does not contain a text.
 func (c Checkout) read(dir, needed string) (File, error) {
 	name := path.Join(dir, FileName)
-	text, err := textfile.Read(filepath.Join(c.Dir, filepath.FromSlash(name)))
+	file, isCopy := filepath.Join(c.Dir, filepath.FromSlash(name)), dir == c.Top && c.TopFile != ""
+	if isCopy {
+		file = c.TopFile
+	}
+	text, err := textfile.Read(file)
 	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist), isCopy && err == nil && len(text) == 0:
 		return nil, nil
 	case err != nil:
 		return nil, err

@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -57,6 +58,9 @@ func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
 		return New(mirror, tool, nil)
 	}
 	files := tfversions.Checkout{Dir: checkout, Top: path.Dir(mirror.MirrorJSON), Tool: tool}
+	if bazel.IsLinkTree(checkout) {
+		files.TopFile = mirror.TopVersions
+	}
 	r := New(mirror, tool, files.Record)
 	r.checkout = files
 	return r

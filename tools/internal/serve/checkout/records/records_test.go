@@ -151,3 +151,18 @@ func TestOwnFileWinsOverAFormerLock(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// A Bazel test or action has no top file among its inputs.
+func TestSharedModuleInALinkTree(t *testing.T) {
+	t.Parallel()
+	hub, withCopy := t.TempDir(), mirror
+	section := &tfversions.Record{ID: "0000000a", Role: tfversions.SharedModule, Blocks: tfversions.Blocks{recordstest.Module(net, "1.0.0")}}
+	recordstest.WriteFile(t, hub, tfversions.File{"lib": section})
+	withCopy.TopVersions = filepath.Join(hub, tfversions.FileName)
+	for tree, isFound := range map[string]bool{"test.runfiles/_main": true, "execroot/_main": true, "checkout": false} {
+		record, err := records.In(filepath.Join(t.TempDir(), tree), withCopy, provider.Terraform).Of("lib")
+		if err != nil || (record != nil) != isFound {
+			t.Errorf("%s: got %v and the error %v", tree, record, err)
+		}
+	}
+}

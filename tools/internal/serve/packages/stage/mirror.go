@@ -28,6 +28,10 @@ type Mirror struct {
 	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
 	MirrorJSON     string          `json:"mirror_json"`    // likewise; empty if the entries are hand-written
 
+	// TopVersions is the path of a copy of the top locked.tfversions, which has the versions of shared modules. No test or action can
+	// declare the original, because it need not exist.
+	TopVersions string `json:"top_versions,omitempty"`
+
 	// Former has the generated elements of a mirror_json that an earlier release has written. Only package former interprets them.
 	Former json.RawMessage `json:"former,omitempty"`
 
