@@ -15,7 +15,7 @@ func TestUpwardPaths(t *testing.T) {
 		`merge(maps ...)`:                      nil,
 		`# see ../README.md`:                   nil,
 	} {
-		if got := upwardPaths(text); !slices.Equal(got, want) {
+		if got := UpwardPaths(text); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}

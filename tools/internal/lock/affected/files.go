@@ -30,6 +30,7 @@ type files struct {
 	ofModule          map[string]string
 	ofQuery           map[query]string
 	callsFileFunction func(template string) bool
+	realPath          func(dir string) string
 }
 
 // query is a path that a directory may read.
@@ -54,6 +55,10 @@ func newFiles(w *workspace) *files {
 		workspace: w, kinds: map[string]kind{}, owned: map[string][]string{}, links: map[string][]string{}, isClaimed: map[string]bool{},
 		movedDirs: movedDirectories(w.changes), ofModule: map[string]string{}, ofQuery: map[query]string{},
 		callsFileFunction: once.Memoize(func(template string) bool { return fileref.CallsFileFunction(changeset.ReadText(template)) }),
+	}
+	f.realPath = func(dir string) string { return dir }
+	if len(w.changes.Links) > 0 {
+		f.realPath = once.Memoize(func(dir string) string { return filepath.ToSlash(fsutil.RealPath(dir)) })
 	}
 	for _, file := range w.changes.Changed {
 		f.kinds[file] = w.kindOf(file)
@@ -115,10 +120,7 @@ func (f *files) inModule(dir string) string {
 	if isKnown {
 		return file
 	}
-	real := dir
-	if len(f.changes.Links) > 0 {
-		real = filepath.ToSlash(fsutil.RealPath(dir))
-	}
+	real := f.realPath(dir)
 	file = cmp.Or(cmp.Or(f.owned[real]...), f.find(query{name: dir, isExact: true})) // a link or a submodule may be on the way
 	for _, link := range f.links[real] {
 		for changed, isBelow := range f.changes.Reached(link) {
@@ -138,7 +140,7 @@ func (f *files) queriesOf(d *deployed) (all []query) {
 		leadsToReader := slices.ContainsFunc(d.modules, func(dir string) bool { return strings.HasPrefix(dir+"/", name+"/") || name == "/" })
 		return query{name: name, extension: extension, isGuess: true, isVague: leadsToReader}
 	}
-	for _, p := range d.paths {
+	for _, p := range f.withRealModules(d.paths) {
 		switch name := f.path(p.Name); {
 		case p.Glob != "":
 			all = append(all, query{name: name, glob: p.Glob, isVague: p.Partial && partOf(name, "").isVague})
@@ -167,6 +169,19 @@ func (f *files) queriesOf(d *deployed) (all []query) {
 	}
 	for _, extension := range unknown {
 		all = append(all, query{name: f.changes.Top, extension: extension, isVague: true})
+	}
+	return all
+}
+
+// withRealModules repeats the paths of each module that is called through a link. Terraform resolves the link in path.module, so
+// "${path.module}/../policy.json" is beside the link's target.
+func (f *files) withRealModules(paths []fileref.Path) []fileref.Path {
+	all := slices.Clip(paths)
+	for _, p := range paths {
+		if dir := f.path(path.Dir(p.File)); f.realPath(dir) != dir {
+			p.Name = f.relative(path.Join(f.realPath(dir), fsutil.Relative(dir, f.path(p.Name))))
+			all = append(all, p)
+		}
 	}
 	return all
 }

@@ -118,6 +118,16 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+func TestPathsOfLinkedModule(t *testing.T) {
+	t.Parallel()
+	newRepository(t, texts{
+		"modules/app/main.tf": gives(`file("${path.module}/../../policies/a.json")`), "policies/a.json": "", "other/main.tf": backend("other"),
+		"envs/dev/main.tf":  backend("dev") + calls("../../modules/app"),
+		"envs/prod/main.tf": backend("prod") + calls("./modules/app"), "envs/prod/modules": linkTo + "../../modules",
+		"envs/test/main.tf": backend("test") + calls("./app"), "envs/test/app": linkTo + "../../modules/app",
+	}).expect(edit{"policies/a.json", "envs/dev envs/test envs/prod"})
+}
+
 // A script may pass any other file of the upper directory to those below it.
 func TestDirectoryAboveOthers(t *testing.T) {
 	t.Parallel()
