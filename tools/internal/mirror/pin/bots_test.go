@@ -36,12 +36,15 @@ func TestEditsOfABot(t *testing.T) {
 			r.lock("")
 			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0")
 		},
-		"dev's and prod's both stay, and earlier ones leave": func(r *repository) {
-			r.lockAndCommit("--upgrade=acme/widget:1.1.0")
+		"all stored versions stay until the next upgrade, because prod's may be the oldest": func(r *repository) {
+			r.lockAndCommit("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.lockAndCommit("--upgrade=acme/widget:1.2.0 --root=//dev")
 			r.propose("acme/widget 1.3.0", "dev", "prod")
-			r.lock("")
-			r.mirrors("acme/widget 1.1.0 unused; acme/widget 1.2.0 unused; acme/widget 1.3.0")
+			r.lockAndCommit("")
+			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0 unused; acme/widget 1.2.0 unused; acme/widget 1.3.0")
+			r.publish("acme/widget 1.4.0")
+			r.lock("--upgrade=acme/widget:1.4.0")
+			r.mirrors("acme/widget 1.3.0 unused; acme/widget 1.4.0")
 		},
 		"it stays although a constraint refuses the edit of one directory": func(r *repository) {
 			r.root("prod", "acme/widget < 1.2")

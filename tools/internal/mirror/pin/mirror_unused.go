@@ -1,8 +1,6 @@
 package pin
 
 import (
-	"slices"
-
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
@@ -90,12 +88,6 @@ func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 	if len(without(now, stored)) == 0 {
 		return isEdited || isSteady
 	}
-	return isEdited && hasVersions(r.source) && slices.Contains(likelyReplaced(without(stored, slices.Concat(before, now))), r.version)
-}
-
-// likelyReplaced returns the unused versions that stay after an edit of the records, such as a bot's. The records no longer say which
-// versions the edit has replaced, and keeping all would add a package with each upgrade. So the newest two stay: dev's and prod's, or else
-// the replaced version and one that was rolled back.
-func likelyReplaced(unused []string) []string {
-	return slices.SortedFunc(slices.Values(unused), compareVersions)[max(len(unused)-2, 0):]
+	// After an edit of the records, such as a bot's, nothing says which versions it has replaced. The next --upgrade removes the others.
+	return isEdited && hasVersions(r.source)
 }
