@@ -8,7 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/lock/locktarget"
+	"rules_tf_mirror/tools/internal/serve/checkout/records"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
@@ -72,6 +75,54 @@ func TestDirectoryWhoseVersionsFileWasDeletedIsNotPlanned(t *testing.T) {
 	c.plansWith("excluded", "1.0.0")
 	c.restoreAsAdvised(c.observe("dev", c.withMirror("terraform", "plan")...).output)
 	c.plansWith("dev", "1.1.0")
+}
+
+// download leaves in a directory what a plain init does. versions has those of the calls by key, which ends in the module's name.
+func (c trial) download(dir string, versions map[string]string) {
+	var entries []config.ModuleEntry
+	for key, version := range versions {
+		name, copied := key[strings.LastIndex(key, ".")+1:], ".terraform/modules/"+key
+		entries = append(entries, config.ModuleEntry{Key: key, Source: sourceNamed(name), Version: version, Dir: copied})
+		c.write(dir+"/"+copied+"/main.tf", "")
+	}
+	c.write(dir+"/.terraform/"+stage.ModulesFile, string(stage.FormatRecords(entries)))
+}
+
+func TestPlanBeforeTheFirstLockKeepsInstalledModules(t *testing.T) {
+	c := newTrial(t, "terraform")
+	run := func(script string) []string { return c.withMirror("sh", "-ec", script) }
+	join := func(dir, version string) {
+		c.root(dir, "subnet", "~> 1.0")
+		c.download(dir, map[string]string{"subnet": version})
+	}
+
+	join("ahead", "1.1.0") // a new directory would get prod's 1.0.0
+	c.passes(c.observe("ahead", run("terraform init; terraform plan")...))
+	c.lock(0)
+	c.expectOnlyVersion("ahead", "subnet", "1.1.0")
+
+	net := registry.Files{"main.tf": needs("subnet", "~> 1.0")}.TarGz()
+	c.reg.Host(host).Module("acme/net/aws").Version("9.0.0", "").Archive(net, 0)
+	c.contents[sourceNamed("net")+"/9.0.0"] = string(net)
+	c.root("caller", "net", "~> 9.0")
+	c.lock(0, "--upgrade")
+	c.lock(0, "--prune")
+	c.commit()
+	join("behind", "1.0.0") // the mirror has only 1.1.0
+	join("excluded", "1.0.0")
+	c.root("nested", "net", "~> 9.0")
+	c.download("nested", map[string]string{"net": "9.0.0", "net.subnet": "1.0.0"})
+	for _, dir := range []string{"behind", "nested"} {
+		c.stops(records.ErrLacking, dir, run("terraform plan")...)
+		c.stops(records.ErrLacking, dir, run("terraform init")...)
+	}
+	c.passes(c.observe("excluded", run("terraform plan")...))
+	c.lock(0)
+	for dir, version := range map[string]string{"behind": "1.0.0", "nested": "1.0.0", "prod": "1.1.0"} {
+		c.expectOnlyVersion(dir, "subnet", version)
+	}
+	c.passes(c.runLocked("behind", "terraform plan"))
+	c.gate(0)
 }
 
 // A revert takes the provider out of the code and out of the versions file at once, but not out of the state.

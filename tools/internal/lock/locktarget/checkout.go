@@ -32,10 +32,13 @@ type Options struct {
 	DryRun     bool   // do all but the last step
 	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
 
+	DownloadDir string // TG_DOWNLOAD_DIR; if empty, each unit has its own
+
 	optional  buildfiles.Targets // the parameter of the exported function that has started the run
 	templates tgunits.Templates  // see settlePlan; nil at first
 	texts     *module.Texts      // of those templates; set by open
 
+	isForecast     bool // the run tells what a run that writes would select; see WouldRecord
 	isMirrorUnread bool // the manifest has none of the entries of mirror_json; see ForWorkspace
 }
 

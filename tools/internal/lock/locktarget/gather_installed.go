@@ -23,9 +23,10 @@ import (
 	"rules_tf_mirror/tools/internal/support/parallel"
 )
 
-// installedModules returns pin.Input.Installed. Only a run that writes reads .terraform, so a check has one verdict in every checkout.
+// installedModules returns pin.Input.Installed. Only a run that writes and its forecast read .terraform, so a check has one verdict in
+// every checkout. An absolute TF_DATA_DIR is the same for all directories, so it says nothing about one of them.
 func installedModules(ctx context.Context, g gathered) map[string][]pin.InstalledModule {
-	if !g.writes || g.input.HandWritten {
+	if !g.writes && !g.isForecast || g.input.HandWritten || filepath.IsAbs(g.Lock.DataDir) {
 		return nil
 	}
 	var unlocked []*pin.Consumer
@@ -67,8 +68,12 @@ func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 	default:
 		dirs, copies = []string{dir}, append(copies, copiesOfLocal(dir)...)
 	}
-	downloads := filepath.Join(dir, terragrunt.CacheDir)
-	for _, unit := range fsutil.Names(downloads) { // the hash of its path, in whichever spelling the shell had
+	downloads := fsutil.Absolute(dir, cmp.Or(g.DownloadDir, terragrunt.CacheDir))
+	units := []string{terragrunt.Hash(dir)}
+	if g.DownloadDir == "" { // no other unit's copies are there, so any spelling of its path may have been hashed
+		units = fsutil.Names(downloads)
+	}
+	for _, unit := range units {
 		for _, copied := range copies {
 			dirs = append(dirs, filepath.Join(downloads, unit, copied))
 		}
@@ -104,12 +109,8 @@ func copiesOfLocal(source string) (copies []string) {
 
 const moduleList = "modules.json"
 
-// lastModulesDir returns where the latest init in any of some directories has installed modules, or "". An absolute TF_DATA_DIR is the
-// same for all directories, so it says nothing about one of them.
+// lastModulesDir returns where the latest init in any of some directories has installed modules, or "".
 func lastModulesDir(dirs []string, dataDir string) (last string) {
-	if filepath.IsAbs(dataDir) {
-		dataDir = ""
-	}
 	var written time.Time
 	for _, dir := range dirs {
 		dir = filepath.Join(dir, cmp.Or(dataDir, ".terraform"), "modules")
@@ -120,17 +121,22 @@ func lastModulesDir(dirs []string, dataDir string) (last string) {
 	return last
 }
 
-// readInstalled omits the copies that our wrapper has put there. Without a record, it could only guess their versions.
+// readInstalled omits the copies that our wrapper has put there. Without a record, it could only guess their versions. An adopted copy
+// is no guess if it has the version or commit of the download that it has replaced.
 func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []pin.InstalledModule) {
 	if dir == "" {
 		return nil
 	}
 	entries, _ := config.ReadRecords(filepath.Join(dir, moduleList)) // init reports an invalid file
-	var stamps map[string]struct{ Content string }
+	var stamps map[string]struct {
+		Content, Commit string
+		IsAdopted       bool `json:"adopted"`
+	}
 	fsutil.LoadJSON(filepath.Join(dir, config.StampsFile), &stamps)
 	for _, e := range entries {
 		source, err := module.ParseSource(e.Source, tool)
-		if err != nil || config.IsLocal(e.Source) || !filepath.IsLocal(e.Key) || stamps[e.Key].Content != "" {
+		stamp := stamps[e.Key]
+		if err != nil || config.IsLocal(e.Source) || !filepath.IsLocal(e.Key) || stamp.Content != "" && !stamp.IsAdopted {
 			continue
 		}
 		m := pin.InstalledModule{Address: "module." + strings.ReplaceAll(e.Key, ".", ".module."), Source: source.Package}
@@ -142,6 +148,9 @@ func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []p
 			m.Version = version.String()
 		} else if source.IsGit() && pin.MayMove(source.Package, tool) {
 			m.Version = clonedCommit(ctx, filepath.Join(dir, e.Key))
+			if stamp.IsAdopted && m.Version != "" && m.Version != stamp.Commit {
+				continue
+			}
 		}
 		all = append(all, m)
 	}

@@ -78,7 +78,7 @@ func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all 
 			if isExact := strings.TrimLeft(use.Joint().Constraint, "= ") == use.Version; !isAdded || isExact {
 				continue
 			}
-			s := surpriseOf(consumer, use, rule, plan.InstalledVersions(consumer, use), locked[use.Source])
+			s := surpriseOf(consumer, use, rule, replacedVersions(plan, consumer, use), locked[use.Source])
 			if s.Reason != 0 {
 				all = withDirectory(all, s, consumer.LockDir())
 			}
@@ -103,8 +103,18 @@ func surpriseOfCommit(plan *pin.Plan, consumer *pin.Consumer, c resolution.Chang
 	return s
 }
 
+// replacedVersions returns the installed versions that give way to that of a use. Facts do not say which nested call a copy belongs to,
+// so a version that another nested call has is taken for that call's.
+func replacedVersions(plan *pin.Plan, c *pin.Consumer, use pin.Use) []string {
+	return slices.DeleteFunc(plan.InstalledVersions(c, use), func(version string) bool {
+		return version == use.Version || use.Call.IsNested && slices.ContainsFunc(plan.Versions[c], func(other pin.Use) bool {
+			return other.Call.IsNested && other.Source == use.Source && other.Version == version
+		})
+	})
+}
+
 // surpriseOf returns one without a Reason if the version needs no explanation.
-func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed []string, locked users) Surprise {
+func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, replaced []string, locked users) Surprise {
 	s := Surprise{Source: use.Source, Version: use.Version}
 	others := locked.allowedBesides(use)
 	switch {
@@ -116,9 +126,9 @@ func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, installed []
 	case rule == resolution.ByLockFile: // as with plain Terraform
 	case rule == resolution.ByPin && use.IsRecalled:
 		s.Reason = WasLockedBefore
-	case len(installed) > 0 && !slices.Contains(installed, use.Version):
+	case len(replaced) > 0:
 		s.Reason = OtherIsInstalled
-		s.Other = cmp.Or(use.Newest(installed), installed[0])
+		s.Other = cmp.Or(use.Newest(replaced), replaced[0])
 	case rule == resolution.ByInit:
 		s.Reason = FromInit
 	case len(others) > 0:

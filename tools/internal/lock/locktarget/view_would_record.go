@@ -15,6 +15,7 @@ type Forecast struct {
 	IsCovered   bool               // locking reads the directory, so its versions file counts
 	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
 	NeedsTip    []string           // the branches of which the directory would get the tip
+	Installed   tfversions.Blocks  // the versions of registry modules that it would keep, because init has installed them
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
 	Deleted     error              // with which it would refuse to replace a deleted versions file
@@ -24,7 +25,7 @@ type Forecast struct {
 
 // WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
 func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, dir string) (f Forecast, err error) {
-	o.optional = optional
+	o.optional, o.isForecast = optional, true
 	if o.Lock.Request.MirrorJSON == "" {
 		return f, nil
 	}
@@ -58,6 +59,11 @@ func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, di
 	f.IsCovered, f.Record, f.Deleted = true, c.Book[dir], checkRecordsNotDeleted(ctx, g, own)
 	for _, consumer := range own {
 		f.NeedsTip = append(f.NeedsTip, newCatalog(g).JoinedBranches(c.plan, consumer)...)
+		for _, use := range c.plan.Versions[consumer] {
+			if use.IsInstalled() {
+				f.Installed = append(f.Installed, tfversions.Block{Kind: use.Kind, Source: use.Source, Version: use.Version})
+			}
+		}
 	}
 	return f, nil
 }

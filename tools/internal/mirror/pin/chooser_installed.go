@@ -55,9 +55,19 @@ func (in Input) installedFor(c *Consumer, call config.RemoteCall, source string)
 	})
 }
 
-// InstalledVersions returns the versions that init has installed for the call of a use. Its constraint need not allow them.
+// InstalledVersions returns the versions that init has installed for the call of a use. Its constraint need not allow them. Calls with
+// one site share a block, as do nested calls with one constraint, so the result has the versions of all those calls.
 func (in Input) InstalledVersions(c *Consumer, use Use) []string {
-	return xslices.Map(in.installedFor(c, use.Call, use.Source), func(m InstalledModule) string { return m.Version })
+	if len(in.Installed[c.LockDir()]) == 0 {
+		return nil
+	}
+	copies := in.installedFor(c, use.Call, use.Source)
+	for _, call := range c.callsInDirectory() {
+		if call.Site == use.Call.Site && sourceOf(sourceQuestion{call.Source, in.Now.Tool}).Package == use.Source {
+			copies = append(copies, in.installedFor(c, call, use.Source)...)
+		}
+	}
+	return xslices.Map(copies, func(m InstalledModule) string { return m.Version })
 }
 
 // InstalledCommits returns the distinct commits that init has cloned of a Git ref, apart from those of deleted calls. The result does not
@@ -76,19 +86,12 @@ func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
 	return commits
 }
 
-// keptVersions returns the installed versions that a call of a registry module may keep. Calls with one site share a block, as do
-// nested calls with one constraint, so they all choose among the same versions.
+// keptVersions returns the installed versions that a call of a registry module may keep.
 func (c chooser) keptVersions(consumer *Consumer, use Use) []string {
-	if len(c.Installed[consumer.LockDir()]) == 0 || c.libraries.hasStrayModules[consumer] {
+	if c.libraries.hasStrayModules[consumer] {
 		return nil
 	}
-	versions := c.InstalledVersions(consumer, use)
-	for _, call := range consumer.callsInDirectory() {
-		if call.Site == use.Call.Site && sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package == use.Source {
-			versions = append(versions, c.InstalledVersions(consumer, Use{Requirement: use.Requirement, Call: call})...)
-		}
-	}
-	return filter(versions, func(version string) bool {
+	return filter(c.InstalledVersions(consumer, use), func(version string) bool {
 		return c.answers.unrecalled[Requirement{Module, use.Source, version}] == nil
 	})
 }

@@ -24,6 +24,7 @@ type Forecast struct {
 	IsCovered   bool               // locking reads the directory
 	Record      *tfversions.Record // that it would write, without the calls for which it has to ask a server
 	NeedsTip    []string           // the branches of which the directory would get the tip
+	Installed   tfversions.Blocks  // the versions of registry modules that it would keep, because init has installed them
 	InUse       tfversions.Blocks  // the current blocks of all directories
 	UnclearMove error              // with which it would ask whether the directory is one that is gone
 	Deleted     error              // with which it would refuse to replace a deleted versions file
@@ -125,6 +126,15 @@ func (r *Reader) WouldKeep(dir, source, version string) bool {
 	f, err := r.forecasts(dir)
 	found := f.Record.Parts().Of(source).Versions() // which lacks a version that the registry has to confirm
 	return err != nil || f.IsCovered && (len(found) == 0 || slices.Contains(found, version))
+}
+
+// WouldKeepModule is WouldKeep for the version of a module that init has installed.
+func (r *Reader) WouldKeepModule(dir, source, version string) bool {
+	if !r.canAsk(dir) {
+		return false
+	}
+	f, err := r.forecasts(dir)
+	return err != nil || slices.Contains(f.Installed.Of(source).Versions(), version)
 }
 
 // Lacking returns ErrLacking for a version or a commit.

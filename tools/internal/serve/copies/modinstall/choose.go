@@ -106,6 +106,12 @@ func (l *Locked) chooseVersion(call config.Call, source module.Source, present s
 	}
 
 	selected := selection.Select(factors)
+	// A deployed directory may join the repository with its copies, which are the only record of their versions.
+	wouldMove := selected.Version != "" && selected.Version != present && present != "" && r.Allows(present)
+	if wouldMove && l.isJoining() && l.Records.WouldKeepModule(l.dir, r.Source, present) {
+		factors.Locked, factors.Matching, factors.LacksBlock = nil, present, true
+		selected = selection.Select(factors)
+	}
 	switch pkg := packages[selected.Version]; {
 	case pkg == nil && selected.Version != "" && !l.isTarget:
 		return choice{}, cmp.Or(refusal(r.Constraint), refusal(selected.Version), l.Records.Lacking(r.Source, selected.Version))

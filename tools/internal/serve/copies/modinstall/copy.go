@@ -44,6 +44,9 @@ type moduleStamp struct {
 
 	Executable []string `json:"executable,omitzero"` // the names of those files; nil if an earlier release has not listed them
 
+	// IsAdopted says that the copy has replaced the tool's download of the same source and version. A first lock keeps that version.
+	IsAdopted bool `json:"adopted,omitempty"`
+
 	SetAside []asideFile `json:"set_aside,omitempty"` // from this package and from earlier ones
 
 	// Next is set while the copy is being replaced. It has the new content of the files that both packages have, where that differs.
@@ -72,6 +75,7 @@ type directory struct {
 	found     []config.ModuleEntry          // as the command has found modules.json
 	old       map[string]config.ModuleEntry // by key, without those whose copies are being replaced
 	stamps    map[string]moduleStamp        // by key
+	adopted   map[string]bool               // the keys of the copies that this command gives moduleStamp.IsAdopted
 	changes   []string
 	installed []string
 	warnings  []string
@@ -82,7 +86,7 @@ func modulesDir(dataDir string) string {
 }
 
 func openDirectory(l *Locked, dataDir string) *directory {
-	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.ModuleEntry{}}
+	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.ModuleEntry{}, adopted: map[string]bool{}}
 	d.spelled = modulesDir(dataDir)
 	d.path = fsutil.Absolute(d.root, d.spelled)
 	d.found, _ = config.ReadRecords(d.recordsFile()) // a damaged file is replaced

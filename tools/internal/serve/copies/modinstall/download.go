@@ -23,6 +23,15 @@ func (d *directory) isDownload(key string) bool {
 	return isRecorded && d.stamps[key].Content == "" && fsutil.Exists(d.packageDir(key))
 }
 
+// noteAdoption comes before a package replaces the copy of a call, whose version may be the user's choice and no guess of ours.
+func (d *directory) noteAdoption(wanted config.ModuleEntry) {
+	old, isUsers := d.old[wanted.Key], d.isDownload(wanted.Key) || d.stamps[wanted.Key].IsAdopted
+	d.adopted[wanted.Key] = isUsers && old.Source == wanted.Source && old.Version == wanted.Version
+	if d.adopted[wanted.Key] && d.locked.isJoining() {
+		d.locked.Records.IsCovered(d.locked.dir) // the next lock is asked once, and modules.json lacks this call during the replacement
+	}
+}
+
 // withDownload returns the stamp of a copy that is about to be replaced. It adds the files of the tool's download, or fileset() would find
 // a data file that the locked package lacks. After a change of the source or version, or without a record, that is every file: the tool
 // would delete them all.

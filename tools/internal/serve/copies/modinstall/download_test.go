@@ -3,6 +3,7 @@ package modinstall_test
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -63,8 +64,12 @@ func TestOnlyAnEditedDownloadIsWarnedOf(t *testing.T) {
 	m.Version("1.1.0", "").Archive(registry.Files{"main.tf": "# new"}.TarGz(), 0)
 	repo.Branch("main", repo.Commit(registry.Files{"main.tf": "# new"}))
 	b.lock(net, branch)
-	if got := b.refresh().Warnings; len(got) != 1 || !strings.Contains(got[0], "third") {
+	result := b.refresh()
+	if got := result.Warnings; len(got) != 1 || !strings.Contains(got[0], "third") {
 		t.Errorf("the warnings are %q, want one about third", got)
+	}
+	if aside := filepath.Join(".tfmirror-replaced", "version"); !strings.Contains(strings.Join(result.Changes, "\n"), aside) {
+		t.Errorf("the changes are %q, want one that names %s", result.Changes, aside)
 	}
 	for _, key := range []string{"version", "first", "second", "third"} {
 		b.wantFile(key+"/main.tf", "# new")

@@ -58,8 +58,11 @@ func (l *Locked) ExpectProvider(f selection.Factors) (selection.Factors, error) 
 
 // IsJoiningWith reports whether the directory has never been locked, and its first lock would keep a version from its .terraform.lock.hcl.
 func (l *Locked) IsJoiningWith(source, version string) bool {
-	return l.mirror.MirrorJSON != "" && l.record() == nil && l.Records.WouldKeep(l.dir, source, version)
+	return l.isJoining() && l.Records.WouldKeep(l.dir, source, version)
 }
+
+// isJoining reports whether the directory has never been locked, in a workspace that locks directories.
+func (l *Locked) isJoining() bool { return l.mirror.MirrorJSON != "" && l.record() == nil }
 
 // HasProviders reports whether the directory has locked any provider. A new or an excluded directory has not.
 func (l *Locked) HasProviders() bool {

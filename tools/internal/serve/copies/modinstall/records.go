@@ -23,7 +23,8 @@ func (d *directory) recordsFile() string {
 func (d *directory) save(followed []config.ModuleEntry) error {
 	all := maps.Clone(d.old)
 	for _, r := range d.asToolRecords(followed) {
-		if old := d.old[r.Key]; old.Source != r.Source || old.Version != r.Version {
+		// An adopted copy has kept its version. The records below it may be all that a first lock can learn their versions from.
+		if old := d.old[r.Key]; (old.Source != r.Source || old.Version != r.Version) && !d.adopted[r.Key] {
 			maps.DeleteFunc(all, func(key string, _ config.ModuleEntry) bool { return strings.HasPrefix(key, r.Key+".") })
 		}
 		all[r.Key] = r

@@ -73,6 +73,7 @@ func (d *directory) enqueue(
 	if err := d.noteTrial(ctx, record.Key, pkg); err != nil {
 		return err
 	}
+	d.noteAdoption(record)
 	d.stamps[record.Key] = found
 	previous := moduleStamp{
 		Source: d.old[record.Key].Source, Version: d.old[record.Key].Version, Commit: found.Commit, Content: found.Content,
@@ -174,7 +175,8 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	files.IsOwn = func(name string) bool { return slices.Contains(kept, name) }
 	maps.DeleteFunc(old, func(name, _ string) bool { return files.IsOwn(name) })
 	result, err := files.Replace(old, fresh, d.asideDir(key))
-	if edited := xslices.Filter(result.SetAside, func(name string) bool { return !r.untouched[name] }); len(edited) > 0 {
+	edited := xslices.Filter(result.SetAside, func(name string) bool { return !r.untouched[name] })
+	if len(edited) > 0 {
 		d.warn("%s differed from the locked module in %s. Those files are now in %s",
 			d.show(files.Dir), printable.Few(edited), d.show(result.AsideDir))
 	}
@@ -193,6 +195,7 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	current := moduleStamp{
 		Source: r.record.Source, Version: r.record.Version, Commit: r.pkg.Commit, Content: r.pkg.Content,
 		Files: result.Files, Executable: fresh.Executable, Clone: cloneOf(files.Dir), Stat: d.statOf(r.record),
+		IsAdopted: d.adopted[key],
 	}
 	if r.omits != nil && len(kept) == 0 {
 		current.Data = d.dataStatOf(key, result.Files, r.omits)
@@ -201,6 +204,9 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	d.stamps[key] = current
 	if hasMoved(r.previous, current, result) {
 		change := fmt.Sprintf("%s: %s → %s", r.call.Address, r.previous.revision(), current.revision())
+		if len(result.SetAside) > len(edited) { // nothing tells whether the user has edited these
+			change += ". The former files are now in " + d.show(result.AsideDir)
+		}
 		d.changes = append(d.changes, change)
 	} else if !slices.Contains(d.installed, r.name) {
 		d.installed = append(d.installed, r.name)
