@@ -59,10 +59,8 @@ func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, di
 	f.IsCovered, f.Record, f.Deleted = true, c.Book[dir], checkRecordsNotDeleted(ctx, g, own)
 	for _, consumer := range own {
 		f.NeedsTip = append(f.NeedsTip, newCatalog(g).JoinedBranches(c.plan, consumer)...)
-		for _, use := range c.plan.Versions[consumer] {
-			if use.IsInstalled() {
-				f.Installed = append(f.Installed, tfversions.Block{Kind: use.Kind, Source: use.Source, Version: use.Version})
-			}
+		for _, use := range c.plan.KeptInstalled[consumer] {
+			f.Installed = append(f.Installed, tfversions.Block{Kind: use.Kind, Source: use.Source, Version: use.Version})
 		}
 	}
 	return f, nil

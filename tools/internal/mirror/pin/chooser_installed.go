@@ -86,6 +86,18 @@ func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
 	return commits
 }
 
+// keptInstalled returns Plan.KeptInstalled.
+func (c chooser) keptInstalled() Versions {
+	kept := Versions{}
+	for _, consumer := range filter(c.Consumers, (*Consumer).hasConfig) {
+		if len(c.Installed[consumer.LockDir()]) > 0 {
+			uses := xslices.Map(consumer.Config.Calls, func(call config.RemoteCall) Use { return c.chooseCall(consumer, call) })
+			kept[consumer] = filter(uses, Use.IsInstalled)
+		}
+	}
+	return kept
+}
+
 // keptVersions returns the installed versions that a call of a registry module may keep.
 func (c chooser) keptVersions(consumer *Consumer, use Use) []string {
 	if c.libraries.hasStrayModules[consumer] {

@@ -44,7 +44,9 @@ func (d *directory) withDownload(
 	if found, isStamped := d.stamps[wanted.Key]; isStamped && !d.isDownload(wanted.Key) {
 		return found, nil
 	}
-	if old := d.old[wanted.Key]; old.Source != wanted.Source || old.Version != wanted.Version {
+	old := d.old[wanted.Key]
+	isOtherRelease := old.Source != wanted.Source || old.Version != wanted.Version
+	if isOtherRelease {
 		untouched = xslices.Set(fsutil.ListFiles(d.packageDir(wanted.Key)))
 	} else if pkg.Package.Commit != "" {
 		untouched = d.committedFiles(ctx, wanted.Key, pkg)
@@ -54,8 +56,9 @@ func (d *directory) withDownload(
 		files[name] = UnknownContent
 	}
 	for name, content := range d.stamps[wanted.Key].Files {
-		files[name] = content
-		delete(untouched, name) // its content is known, so it is set aside only after an edit
+		if files[name] = content; isOtherRelease { // its content is known, so it is set aside only after an edit. A clone tells by itself
+			delete(untouched, name)
+		}
 	}
 	return moduleStamp{Files: files}, untouched
 }
