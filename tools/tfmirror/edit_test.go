@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -414,5 +415,133 @@ func TestEditNoticesReaderBehindFunction(t *testing.T) {
 	w.write("prod/terragrunt.hcl", readsEnv+deploys(registrySource("net", `${lookup(local.env, "net", "")}`)))
 	w.git("add", "-A")
 	w.lockAndCommit()
-	w.expectLeft(w.edit(0, upgradeDevEdits), "net 1.1.0 [dev] [env.hcl:2]", "net 2.0.0 [dev] [env.hcl:2]")
+	w.afterWrite = func() { w.expectMentions(w.read("env.hcl"), map[string]int{"1.0.0": 1}) }
+	for _, args := range [][]string{upgradeDevEdits, append(upgradeDevEdits, "--dry-run")} {
+		w.expectLeft(w.edit(0, args), "net 1.1.0 [dev] [env.hcl:2]", "net 2.0.0 [dev] [env.hcl:2]")
+	}
+	w.edit(0, []string{"--upgrade", "--edit", "--dry-run"}) // prod is selected, but has not asked for the edit
+}
+
+func TestEditEvaluatesOutsideUnits(t *testing.T) {
+	w := newEditTeam(t)
+	const readsEnv = "locals {\n  env = read_terragrunt_config(\"../env.hcl\")\n" +
+		"  derived = upper(local.env.locals.net)\n  unknown = \"${get_env(\"BASE\")}${local.env.locals.net}\"\n}\n"
+	fixed := deploys(registrySource("net", "1.0.0"))
+	cases := map[string]string{
+		"object":   readsEnv + fixed + "inputs = merge(local.env.locals, { a = 1 })\n",
+		"derived":  readsEnv + fixed + "inputs = { a = local.derived }\n",
+		"unknown":  readsEnv + fixed + "inputs = { a = local.unknown }\n",
+		"included": "include {\n  path = \"../common.hcl\"\n}\n" + fixed + "inputs = { a = 1 }\n",
+		"source":   readsEnv + deploys(`${get_env("BASE")}?ref=${local.env.locals.net}`),
+		"stack":    "",
+		"unread":   readsEnv + fixed + "inputs = merge(get_env(\"A\"), { a = local.env.locals.other })\n",
+	}
+	w.write("units/net/terragrunt.hcl", fixed+"inputs = { a = values.a }\n")
+	for name, text := range cases {
+		w.write(name+"/env.hcl", "locals {\n  net = \"1.0.0\"\n  other = 1\n}\n")
+		w.write(name+"/common.hcl", readsEnv+"inputs = { b = local.env.locals.net }\n")
+		w.write(name+"/a/terragrunt.hcl", readsEnv+deploys(registrySource("net", "${local.env.locals.net}")))
+		if text == "" {
+			w.write(name+"/b/terragrunt.stack.hcl", readsEnv+stackBlock("unit", "net", "units/net", "values = { a = local.derived }"))
+		} else {
+			w.write(name+"/b/terragrunt.hcl", text)
+		}
+	}
+	w.git("add", "-A")
+	w.lockAndCommit()
+	args := []string{"--upgrade", "--edit"}
+	for name := range cases {
+		args = append(args, "--root=//"+name+"/a")
+	}
+	report := w.edit(0, args, "unread/env.hcl:2 1.0.0 > 1.1.0")
+	for name := range cases {
+		isNamed := slices.ContainsFunc(report.HeldBack, func(h locktarget.HeldBack) bool { return strings.Contains(h.Reason, name+"/b") })
+		w.expectSame("whether the reader is named in "+name, name != "unread", isNamed)
+	}
+}
+
+func TestEditKeepsHotfix(t *testing.T) {
+	w := newTagTeam(t, "v1.2.0-rc1", "v1.2.0", "v1.2.0-hotfix")
+	w.callRef("dev/candidate", "v1.2.0-rc1")
+	w.callRef("dev/hotfix", "v1.2.0-hotfix")
+	w.lockAndCommit()
+	w.expectLeft(w.edit(0, upgradeDevEdits, "dev/candidate/main.tf:2 v1.2.0-rc1 > v1.2.0"),
+		"shared.git?ref=v1.2.0  [dev/hotfix] [dev/hotfix/main.tf:2]")
+}
+
+func TestEditShowsNoOtherString(t *testing.T) {
+	w := newEditTeam(t)
+	w.write("units/net/terragrunt.hcl", deploys(registrySource("net", "${values.version}")))
+	const file = "dev/terragrunt.stack.hcl"
+	w.write(file, stackBlock("unit", "net", "units/net", `values = { version = "1.0.0", db_password = "made-up" }`))
+	w.git("add", "-A")
+	w.lockAndCommit()
+	want := map[string]int{"made-up": 0, "+... 1.1.0 ...": 1}
+	w.expectMentions(w.lock(0, append(upgradeDevEdits, "--dry-run")...), want)
+	w.afterWrite = func() { w.write(file, w.read(file)+"unfinished {\n") } // so the edit cannot be undone
+	w.expectMentions(w.lock(codeInput, upgradeDevEdits...), want)
+}
+
+func TestEditAdviceAsksNoGitServer(t *testing.T) {
+	w := newTagTeam(t)
+	w.callRef("dev", w.push("tip"))
+	w.callRef("prod", "v1.0.0")
+	w.lockAndCommit()
+	plain := w.gitRequests(func() { w.lock(0, "--upgrade", "--root=//prod") })
+	advised := w.gitRequests(func() { w.expectMentions(w.lock(0, promoteWithEdits[:3]...), map[string]int{"//dev/... --edit": 1}) })
+	if advised > plain {
+		t.Errorf("%d requests, want at most %d", advised, plain)
+	}
+}
+
+func TestEditListsEditsIfWritingFails(t *testing.T) {
+	w := newEditTeam(t)
+	w.root("dev", "widget", "1.0.0")
+	w.lockAndCommit()
+	writes := 0
+	w.afterWrite = func() {
+		if writes++; writes != 2 { // the first write of the lock
+			return
+		}
+		for name := range w.files() {
+			if name != "dev/main.tf" {
+				w.must(os.Remove(w.path(name)))
+				w.write(name+"/obstacle", "")
+			}
+		}
+	}
+	w.expectMentions(w.lock(codeInput, upgradeDevEdits...), map[string]int{"+++ b/dev/main.tf\n": 1})
+}
+
+func TestEditNamesOneTag(t *testing.T) {
+	w := newTagTeam(t, "v1.1.0", "v1.2.0")
+	w.callRef("dev", "v1.1.0")
+	w.callRef("prod", "v1.0.0")
+	w.lockAndCommit()
+	w.lock(codeInput, "--upgrade=shared:v1.1.0", "--upgrade=shared:v1.2.0", "--edit")
+	w.edit(0, append([]string{"--upgrade=shared"}, promoteWithEdits[1:]...), "prod/main.tf:2 v1.0.0 > v1.1.0")
+
+	namesake := w.reg.Host("github.com").Repository("other/shared")
+	namesake.Tag("v1.0.0", namesake.Commit(registry.Files{"main.tf": ""}))
+	w.write("other/main.tf", moduletest.Call("shared", "git::"+namesake.URL()+"?ref=v1.0.0", "")+localBackend)
+	w.lockAndCommit()
+	w.expectMentions(w.lock(codeInput, "--upgrade=shared:v1.2.0", "--edit"),
+		map[string]int{sharedRepository + ":v1.2.0": 1, namesake.URL() + ":v1.2.0": 1, "add --edit": 0})
+}
+
+func TestEditLeavesRemoteModule(t *testing.T) {
+	w := newEditTeam(t)
+	w.publish("outernet", "1.0.0", needs("widget", "1.0.0"))
+	w.root("dev", "widget", "2.0.0")
+	w.write("prod/main.tf", moduletest.Call("outer", sourceNamed("outernet"), "1.0.0")+localBackend)
+	w.lockAndCommit()
+	w.expectLeft(w.edit(0, promoteWithEdits), "outernet  [prod] []", "widget 2.0.0 [prod] [prod/main.tf:1]")
+}
+
+func TestEditTofuFile(t *testing.T) {
+	w := newTagTeam(t, "v1.1.0")
+	w.tool = provider.OpenTofu
+	w.write("dev/main.tofu", moduletest.Call("shared", sourceAt("v1.0.0"), "")+localBackend)
+	w.lockAndCommit()
+	w.edit(0, upgradeDevEdits, "dev/main.tofu:2 v1.0.0 > v1.1.0")
 }

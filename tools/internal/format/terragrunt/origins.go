@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
@@ -22,7 +21,6 @@ type Part struct {
 type Origins struct {
 	Source, Version []Part   // of the terraform block
 	Templates       [][]Part // the sources of the remote templates that lead to the unit
-	Others          []Part   // what the unit's other arguments refer to, such as its inputs
 }
 
 // Origins follows the references of the unit in an absolute directory, as PortableUnit evaluates them. For example, the last part of
@@ -38,24 +36,7 @@ func (e *Evaluator) Origins(dir string) (o Origins) {
 	}
 	merged, _ := s.merged()
 	o.Source, o.Version = merged[terraformKey]["source"].parts(), merged[terraformKey]["version"].parts()
-	for key, b := range merged {
-		for name, f := range b {
-			if isSource := key == terraformKey && (name == "source" || name == "version"); !isSource && f.expr != nil {
-				o.Others = append(o.Others, f.referredParts()...)
-			}
-		}
-	}
 	return o
-}
-
-// referredParts returns the parts of the strings that an expression names.
-func (f field) referredParts() (all []Part) {
-	hclfile.VisitExpression(f.expr, func(node hclsyntax.Node) {
-		if reference, ok := node.(*hclsyntax.ScopeTraversalExpr); ok {
-			all = append(all, field{scope: f.scope, expr: reference}.parts()...)
-		}
-	})
-	return all
 }
 
 // parts splits the value of a field. An unknown part has no text.

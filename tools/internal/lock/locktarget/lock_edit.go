@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -24,7 +25,7 @@ import (
 
 // addTagUpgrade reads --upgrade=NAME[:TAG] for a Git repository that is called at a release tag, and reports whether the text is that.
 // The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
-func (o *LockOptions) addTagUpgrade(text string) bool {
+func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 	name, tag := text, ""
 	if i := strings.LastIndex(text, ":"); i >= 0 {
 		if _, version := module.TagVersion(text[i+1:]); version != "" && !strings.Contains(text[i:], "?") {
@@ -33,7 +34,7 @@ func (o *LockOptions) addTagUpgrade(text string) bool {
 	}
 	request := o.Lock.Request
 	typed, _ := module.ParseSource(name, request.Tool) // zero for a short name
-	var meant []string
+	var meant, flags []string
 	hasTag := false
 	for _, m := range request.Modules {
 		s, err := module.ParseSource(module.WithoutCommit(m.Source), request.Tool)
@@ -47,17 +48,29 @@ func (o *LockOptions) addTagUpgrade(text string) bool {
 		default:
 			continue
 		}
-		hasTag = hasTag || s.IsReleaseTag()
+		if s.IsReleaseTag() {
+			hasTag, flags = true, append(flags, shell.Word("--upgrade="+module.Shown(s.Repository())+text[len(name):]))
+		} else if !s.IsGit() || s.MayBeBranch() {
+			flags = append(flags, shell.Word("--upgrade="+pin.Short(s.Package, request.Tool)+text[len(name):]))
+		}
 	}
-	if !hasTag || len(meant) != 1 {
-		return false
+	if !hasTag {
+		return false, nil
+	}
+	if len(meant) > 1 {
+		return true, errors.New("several modules have that name. Pass one or more of these:\n    " + strings.Join(distinct(flags), "\n    "))
+	}
+	if other, isNamed := o.tags[meant[0]]; isNamed && other != tag {
+		return true, errNamedTwice
 	}
 	if o.tags == nil {
 		o.tags = map[string]string{}
 	}
 	o.tags[meant[0]] = tag
-	return true
+	return true, nil
 }
+
+var errNamedTwice = errors.New("another --upgrade names the same source")
 
 // quietly returns options for a further reading of the checkout, which must not repeat a notice.
 func (o LockOptions) quietly() LockOptions {
@@ -79,6 +92,7 @@ func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, 
 	o.Lock.Step("finding edits")
 	return pinedit.Find(ctx, pinedit.Request{
 		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Lock.Source, All: o.Upgrade.All, Sources: o.Upgrade.Sources, Tags: o.tags,
+		Deployed: g.rules.units.Deployed, IsAdvice: !o.Edit,
 	}), g, context.Cause(ctx)
 }
 
@@ -143,6 +157,10 @@ func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
 		return nil, withRefusals(err, editor.Refusals())
 	}
 	report.addEdits(g, editor)
+	if err != nil && !o.DryRun && len(report.PinEdits) > 0 { // a part of the lock may be written, so the edits stay
+		err = fmt.Errorf("%w\nThese edits are written. To finish locking them, run this command again:\n%s", err,
+			strings.Join(editor.Diff(), "\n"))
+	}
 	return report, err
 }
 

@@ -159,8 +159,10 @@ func (o *LockOptions) addUpgrade(text string) error {
 		o.Upgrade.All = true
 		return nil
 	}
-	if o.Edit && o.addTagUpgrade(text) {
-		return nil
+	if o.Edit {
+		if isTag, err := o.addTagUpgrade(text); isTag {
+			return err
+		}
 	}
 	text, err := expandModuleName(text, o.Lock.Request)
 	if err != nil {
@@ -208,7 +210,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 			"Or remove it there, which lets every directory upgrade to it")
 	}
 	if other, isNamed := o.Upgrade.Sources[source]; isNamed && other != version {
-		return errors.New("another --upgrade names the same source")
+		return errNamedTwice
 	}
 	o.Upgrade.Sources[source] = version
 	return nil

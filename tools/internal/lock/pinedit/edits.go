@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -25,6 +26,9 @@ type Request struct {
 	Units  *terragrunt.Evaluator // that has read the plan's units; nil if there are none
 	Source *source.Set
 
+	Deployed map[string]bool // the directories of the units, also of those without a consumer
+	IsAdvice bool            // nothing will be written, so a promotion asks no Git server whether it may copy a ref
+
 	All     bool              // as in pin.Upgrade
 	Sources map[string]string // likewise
 	Tags    map[string]string // the wanted tag for a Git repository, or for one package of it; empty: the newest
@@ -40,10 +44,11 @@ type Edit struct {
 	Dirs   []string `json:"directories"` // that read it
 
 	span
-	written string   // the new bytes of the span
-	changes []change // one for each requirement that has the literal
-	state   state
-	cause   cause // if the state is refused
+	isWritten bool     // its file has it
+	written   string   // the new bytes of the span
+	changes   []change // one for each requirement that has the literal
+	state     state
+	cause     cause // if the state is refused
 }
 
 // Refusal says why a directory keeps a ref or a constraint.
@@ -69,6 +74,7 @@ type change struct {
 type Editor struct {
 	wisher
 	literals literals
+	units    func() []unit
 	edits    []*Edit
 	refusals []Refusal         // for which there is no edit
 	onDisk   map[string][]byte // the text that each edited file is expected to have
@@ -82,7 +88,8 @@ type Editor struct {
 func Find(ctx context.Context, request Request) *Editor {
 	p := request.Plan
 	e := &Editor{wisher: newWisher(ctx, request), literals: newLiterals(p.Dir, request.Units), onDisk: map[string][]byte{}}
-	readers, otherReaders := map[span][]change{}, map[span]string{}
+	e.units = sync.OnceValue(request.evaluateUnits)
+	readers := map[span][]change{}
 	for _, c := range slices.DeleteFunc(slices.Clone(p.Consumers), func(c *pin.Consumer) bool { return !c.IsReported() }) {
 		isSelected := p.SelectsAllOf(c)
 		for _, r := range e.requirements(c) {
@@ -102,14 +109,9 @@ func Find(ctx context.Context, request Request) *Editor {
 				readers[found.span] = append(readers[found.span], wanted)
 			}
 		}
-		if !isSelected && !c.FollowsCallers() {
-			for _, part := range e.literals.origins(c).Others {
-				otherReaders[spanOf(part)] = c.LockDir()
-			}
-		}
 	}
-	for at, changes := range readers {
-		e.add(changes, otherReaders[at])
+	for _, changes := range readers {
+		e.add(changes)
 	}
 	slices.SortFunc(e.edits, func(a, b *Edit) int { return cmp.Or(cmp.Compare(a.File, b.File), a.start-b.start) })
 	e.refuseUseless()
@@ -148,8 +150,8 @@ func (e *Editor) refusalOf(c change, r Refusal) Refusal {
 	return r
 }
 
-// add makes the edit of one literal, if any of its readers wants one. otherReader is a directory outside --root that has it in an input.
-func (e *Editor) add(changes []change, otherReader string) {
+// add makes the edit of one literal, if any of its readers wants one.
+func (e *Editor) add(changes []change) {
 	first := xslices.Find(changes, func(c change) bool { return c.text != "" })
 	if first.text == "" {
 		return
@@ -160,7 +162,7 @@ func (e *Editor) add(changes []change, otherReader string) {
 		New: first.text, span: found.span, changes: changes,
 	}
 	edit.written, _ = found.with(first.text)
-	outside, disagreeing := slices.DeleteFunc([]string{otherReader}, func(dir string) bool { return dir == "" }), []string{}
+	var outside, disagreeing []string
 	for _, c := range changes {
 		dir := c.consumer.LockDir()
 		edit.Dirs = xslices.AppendNew(edit.Dirs, dir)
@@ -170,6 +172,13 @@ func (e *Editor) add(changes []change, otherReader string) {
 			outside = xslices.AppendNew(outside, pin.LockDirOf(c.consumer.Name()))
 		case !e.agrees(c, first, edit.written):
 			disagreeing = xslices.AppendNew(disagreeing, dir)
+		}
+	}
+	for _, u := range e.reachedUnits(edit) {
+		if u.isSelected {
+			disagreeing = xslices.AppendNew(disagreeing, u.dir)
+		} else {
+			outside = xslices.AppendNew(outside, u.dir)
 		}
 	}
 	switch unread := e.possibleReaders(edit); {

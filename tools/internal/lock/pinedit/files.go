@@ -61,8 +61,8 @@ func (e *Editor) Undo() error {
 			edit.state = refused
 		}
 		if _, err := e.writeFile(edits); err != nil {
-			all = append(all, fmt.Errorf("%w. Run this command again. If that fails, revert:\n%s", err,
-				strings.Join(e.diff(edits[0], e.onDisk[edits[0].file]), "\n")))
+			lines := e.diff(xslices.Filter(edits, func(edit *Edit) bool { return edit.isWritten }), e.onDisk[edits[0].file])
+			all = append(all, fmt.Errorf("%w. Run this command again. If that fails, revert:\n%s", err, strings.Join(lines, "\n")))
 		}
 	}
 	return errors.Join(all...)
@@ -87,6 +87,9 @@ func (e *Editor) writeFile(edits []*Edit) (hasWritten bool, err error) {
 		return false, err
 	}
 	e.onDisk[file] = edited
+	for _, edit := range edits {
+		edit.isWritten = edit.state == active
+	}
 	return true, nil
 }
 
@@ -94,24 +97,34 @@ func (e *Editor) writeFile(edits []*Edit) (hasWritten bool, err error) {
 func (e *Editor) Diff() (lines []string) {
 	for _, edits := range e.byFile() {
 		_, edited := e.texts(edits)
-		lines = append(lines, e.diff(edits[0], edited)...)
+		lines = append(lines, e.diff(xslices.Filter(edits, func(edit *Edit) bool { return edit.state == active }), edited)...)
 	}
 	return lines
 }
 
-// diff compares the file of an edit with a text that has the same number of lines.
-func (e *Editor) diff(edit *Edit, edited []byte) (lines []string) {
+// diff compares a file with the text that some edits give it. Of a line with another string, which may be a secret, it shows only the
+// edited values.
+func (e *Editor) diff(edits []*Edit, edited []byte) []string {
+	if len(edits) == 0 {
+		return nil
+	}
 	split := func(text []byte) []string {
 		return xslices.Map(strings.Split(string(text), "\n"), func(line string) string { return strings.TrimSuffix(line, "\r") })
 	}
-	before, after := split(e.literals.parse(edit.file).Bytes), split(edited)
+	lines := []string{"--- a/" + edits[0].File, "+++ b/" + edits[0].File}
+	before, after := split(e.literals.parse(edits[0].file).Bytes), split(edited)
 	for i := range after {
-		if before[i] != after[i] {
-			lines = append(lines, fmt.Sprintf("@@ -%d +%[1]d @@", i+1), "-"+before[i], "+"+after[i])
+		from, to := before[i], after[i]
+		if from == to {
+			continue
 		}
+		if strings.Count(from, `"`) > 2 {
+			from, to = "...", "..."
+			for _, edit := range xslices.Filter(edits, func(edit *Edit) bool { return edit.Line == i+1 }) {
+				from, to = from+" "+edit.Old+" ...", to+" "+edit.New+" ..."
+			}
+		}
+		lines = append(lines, fmt.Sprintf("@@ -%d +%[1]d @@", i+1), "-"+from, "+"+to)
 	}
-	if len(lines) == 0 {
-		return nil
-	}
-	return append([]string{"--- a/" + edit.File, "+++ b/" + edit.File}, lines...)
+	return lines
 }

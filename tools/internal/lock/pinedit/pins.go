@@ -3,7 +3,7 @@
 //
 //  1. pins.go lists the requirements of each directory, and literal.go finds the bytes that each comes from.
 //  2. wishes.go says what an upgrade or a promotion wants a requirement to be.
-//  3. edits.go keeps the wishes on which all readers of a literal agree.
+//  3. edits.go keeps the wishes on which all readers of a literal agree. units.go finds the indirect readers.
 //  4. files.go writes and undoes the edits, and trial.go decides which of them stay.
 package pinedit
 

@@ -218,7 +218,7 @@ func (e *Editor) missIn(p *pin.Plan, consumer *pin.Consumer, edit *Edit) cause {
 	return cause{}
 }
 
-// isCollateral reports whether the edits have reached a consumer that is not known to read them, as through a function of Terragrunt.
+// isCollateral reports whether the edits have reached a consumer that is not known to read them, as through a generated file.
 func (e *Editor) isCollateral(before *pin.Consumer, p *pin.Plan, after *pin.Consumer) bool {
 	if before.IsValid() && !after.IsValid() {
 		return true

@@ -159,8 +159,11 @@ func (w wisher) upgradedTag(r requirement, named string) (wanted wish) {
 				wanted.beyond = tag
 			}
 		}
+		if _, version := module.TagVersion(wanted.version); version != "" && strings.HasPrefix(current, version+"-") {
+			wanted.obstacle, wanted.failure = w.whyNotReleased(r, wanted.version)
+		}
 	}
-	if wanted.version == "" {
+	if wanted.version == "" || wanted.obstacle != "" || wanted.failure != nil {
 		return wanted
 	}
 	if strings.HasPrefix(r.git.Ref(), "refs/tags/") {
@@ -171,6 +174,20 @@ func (w wisher) upgradedTag(r requirement, named string) (wanted wish) {
 	}
 	wanted.text = inQuery.Replace(wanted.version)
 	return wanted
+}
+
+// whyNotReleased says why a tag must not replace one with the same numbers and a suffix, or returns "". v1.2.0-rc1 precedes v1.2.0, but
+// v1.2.0-hotfix follows it.
+func (w wisher) whyNotReleased(r requirement, tag string) (string, error) {
+	release := withRef(r.git.Package, inQuery.Replace(tag))
+	found := w.upstream(release)
+	if found.Err != nil {
+		return "", fact.Errorf(fact.KindOf(found.Err), "%s: %w", module.Shown(release), found.Err)
+	}
+	if isAncestor, err := w.isAncestor(ancestry{release, r.commit(w.Plan), found.Revision}); isAncestor || err != nil {
+		return "", err
+	}
+	return "the history of " + tag + " lacks the directory's locked commit", nil
 }
 
 // counterpartsOf returns what the counterparts of a consumer write in place of a requirement, preferably in a module of the same name.
@@ -270,7 +287,7 @@ func (w wisher) whyNotCopied(own, theirs requirement) (string, error) {
 		return "the counterpart in --like names no ref of this module", nil
 	case theirsIsBranch && !ownIsBranch:
 		return fmt.Sprintf("the counterpart in --like follows the branch %s, which never replaces a tag or commit", other), nil
-	case module.IsNewerRef(other, ref) && !mayBeHotfix:
+	case module.IsNewerRef(other, ref) && !mayBeHotfix, w.IsAdvice:
 		return "", nil
 	}
 	isAncestor, err := w.isAncestor(ancestry{theirs.git.Package, own.commit(w.Plan), theirs.commit(w.Plan)})
@@ -281,8 +298,8 @@ func (w wisher) whyNotCopied(own, theirs requirement) (string, error) {
 }
 
 func (w wisher) isBranch(r requirement) (bool, error) {
-	if !r.git.MayBeBranch() {
-		return false, nil
+	if !r.git.MayBeBranch() || w.IsAdvice {
+		return r.git.LooksLikeBranch(), nil
 	}
 	found := w.upstream(r.git.Package)
 	if found.Kind == "" && fact.KindOf(found.Err) != fact.NotFound {
