@@ -460,6 +460,16 @@ func TestEditEvaluatesOutsideUnits(t *testing.T) {
 	}
 }
 
+func TestEditDowngradesNoProvider(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0", needs("widget", ">= 1.0"))
+	w.root("dev", "net", "1.0.0")
+	w.lockAndCommit()
+	w.publish("net", "1.1.0", needs("widget", "< 2.0"))
+	w.expectSame("the upgrades that are not taken", 1, len(w.edit(0, upgradeDevEdits).HeldBack))
+	w.expect("dev", "net:1.0.0 widget:2.0.0")
+}
+
 func TestEditKeepsHotfix(t *testing.T) {
 	w := newTagTeam(t, "v1.2.0-rc1", "v1.2.0", "v1.2.0-hotfix")
 	w.callRef("dev/candidate", "v1.2.0-rc1")

@@ -82,13 +82,19 @@ func (h holdFinder) whyUnwanted(c *Consumer, use Use) string {
 		return ""
 	case slices.ContainsFunc(h.blockedByLink(c), func(linked Use) bool { return linked.Source == use.Source }):
 		return linkObstacle.Reason
-	case compareVersions(use.Version, use.Old) < 0 && use.Cause == ByConstraint && h.Upgrade.All:
+	case h.Upgrade.All && h.isForcedDown(use):
 		return fmt.Sprintf("it would downgrade %s from %s to %s. To upgrade the module anyway, name it in --upgrade", name, use.Old, use.Version)
 	}
 	if obstacle, loses := h.platformObstacle(use); loses {
 		return obstacle.Reason
 	}
 	return ""
+}
+
+// isForcedDown reports whether a constraint downgrades a provider whose version the user has neither named nor excluded.
+func (h holdFinder) isForcedDown(use Use) bool {
+	isIntended := h.Upgrade.Sources[use.Source] != "" || h.Excluded.Has(use.Source, use.Old)
+	return !isIntended && compareVersions(use.Version, use.Old) < 0 && !use.Allows(use.Old)
 }
 
 // outermost returns the workspace's own call that leads to a call.

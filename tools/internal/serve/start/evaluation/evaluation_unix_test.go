@@ -394,7 +394,8 @@ func TestOnlyAVendorDirectoryKeepsBazelsRepositories(t *testing.T) {
 }
 
 func commits(b *bed) {
-	commit := exec.Command("sh", "-c", "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty")
+	commit := exec.Command("sh", "-c",
+		"git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty")
 	commit.Dir = b.Dir
 	b.Must(commit.Run())
 }
@@ -409,7 +410,9 @@ func forgets(text string) func(*bed) {
 
 func TestWhichRunsOfTheLockTargetNeedNoBazel(t *testing.T) {
 	const every, noBase, noCheck = "view preview check base", "view preview check", "view preview"
-	runs := map[string]LockRun{"view": {IsView: true}, "preview": {}, "check": {IsCheck: true}, "base": {IsCheck: true, Base: "refs/tags/base"}}
+	runs := map[string]LockRun{
+		"view": {IsView: true}, "preview": {}, "check": {IsCheck: true}, "base": {IsCheck: true, Base: "refs/tags/base"},
+	}
 	hasDep := appends("MODULE.bazel", `bazel_dep(name = "dep")`)
 	upgrades := all(func(b *bed) { b.LockProvider(evaluationtest.Widget, "1.1.0") }, forgets("/1.0.0"),
 		replaces("providers.json", "1.0.0", "1.1.0"))
