@@ -113,7 +113,7 @@ sh_binary(name = "own", srcs = ["own.sh"], data = ["%s"], env = {"TOOL": "$(root
 func checkScriptsDirectory(p *project) {
 	hasResource := func(dir string) bool { return strings.Contains(p.read(dir+"/terraform.tfstate"), `"db"`) }
 	for _, dir := range []string{"prod", "preview"} {
-		p.write(dir+"/main.tf", p.read("lib/main.tf"))
+		p.write(dir+"/main.tf", "resource \"terraform_data\" \"db\" {}\n")
 	}
 	for tool, command := range map[string]string{"@tf_toolchains//:terraform": "", ownWithMirror: "terraform"} {
 		p.declareScript(tool, fmt.Sprintf(`"$tool" %[1]s apply -auto-approve
