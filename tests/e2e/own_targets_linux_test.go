@@ -59,6 +59,7 @@ func TestOwnTargets(t *testing.T) {
 
 func newOwnTargetsProject(t *testing.T) *project {
 	p := newGuideProject(t)
+	p.must(p.ws.Append(".bazelrc", "build --experimental_convenience_symlinks=normal\n")) // the outputs are read in bazel-bin
 	p.serveBazelModules()
 	p.must(p.ws.Append("MODULE.bazel", `bazel_dep(name = "rules_shell", version = "0.6.1")`+"\n"))
 	p.must(p.ws.Append(".bazelrc", "build --nosandbox_default_allow_network\n"+
