@@ -13,7 +13,7 @@ func TestExcludedVersionFallsToNoLaggingDirectory(t *testing.T) {
 		"a bad release":       {">= 1.0, != 2.0.0", "1.2.0", "1.2.0"},
 		"its fix is out":      {">= 1.0, != 2.0.0", "2.0.1", "2.0.1"},
 		"a cap":               {">= 1.0, < 2.0", "1.2.0", "1.2.0"},
-		"the same constraint": {"~> 1.0", "1.2.0", "1.0.0"},
+		"the same constraint": {"~> 1.0", "1.2.0", "1.2.0"},
 		"an exact version":    {"1.0.0", "1.2.0", "1.0.0"},
 	} {
 		for _, kind := range []string{"directory", "lock file", "local module", "unit"} {
