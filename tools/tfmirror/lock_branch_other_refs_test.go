@@ -9,6 +9,7 @@ import (
 )
 
 // Each ref of a repository is locked separately, even if two follow the same branch. An upgrade of one offers the others.
+// There is no offer if the upgrade names a commit or has --like, or if the URLs differ.
 
 func TestUpgradeOfATemplateOffersTheRefOfItsSource(t *testing.T) {
 	w := newCatalogTeam(t)

@@ -131,6 +131,9 @@ func TestCommitsOfABranch(t *testing.T) {
 	}.run(t, withDevAheadOnABranch)
 }
 
+// These rows assume a ref that looks like a branch. A ref such as v2 is taken for a tag until its server has answered. If that server is
+// down, a call that switches to such a branch therefore keeps the locked commit instead of failing the run; see chooser.ask.
+// A root whose remote_modules has a `# keep` comment keeps its commit too, whichever call joins the branch.
 func TestEditsOfARef(t *testing.T) {
 	const workBranch, release = "shared.git?ref=work", "shared.git?ref=v2.0.0"
 	withOtherRefs := func(r *repository) {
