@@ -141,6 +141,8 @@ func TestMayAddressUs(t *testing.T) {
 	}
 }
 
+// In a workspace without our rules, stacks or tf:terragrunt, the survey can miss the first tf_provider outside the requirements, until sync
+// has run.
 func TestSurveyFindsRulesOutsideTheRequirements(t *testing.T) {
 	c := NewCheckout(t, Files{
 		"infra/main.tf": "", "infra/BUILD.bazel": `tf_module(name = "infra")`, "go/widget/main.go": "", "java/A.java": "",
