@@ -7,6 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
+// The module blocks of such a file, and of other files that Terragrunt omits or overrides, may still limit upgrades and appear in reports.
 func TestOverwrittenFileOfARemoteSourceRequiresNothing(t *testing.T) {
 	t.Parallel()
 	anyWidget := "terraform {\nrequired_providers {\nwidget = { source = \"" + sourceNamed("widget") + "\" }\n}\n}\n"

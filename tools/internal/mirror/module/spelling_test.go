@@ -52,6 +52,7 @@ func ignoresCase(t testing.TB) bool {
 	return err == nil
 }
 
+// The hash treats a symbolic link in a repository as a file that contains the link's target.
 func TestTwoSpellingsHaveOneHash(t *testing.T) {
 	w := moduletest.New(t, provider.Terraform)
 	for name, files := range map[string]registry.Files{

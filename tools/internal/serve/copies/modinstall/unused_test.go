@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
+// A Bazel test or action, and an outdated shell, cannot tell which versions are in use. For them, the unused versions fit too.
 func TestOnlyVersionsInUseFitADirectoryWithoutABlock(t *testing.T) {
 	t.Parallel()
 	const widget, old, rolledBack = "registry.terraform.io/acme/widget", "1.0.0", "1.1.0"

@@ -11,6 +11,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
+// During a generation, the user's global settings are included from a temporary file. So a run_cmd that calls `git config --global` needs
+// --includes to read them, and its writes are lost.
 func TestGlobalSettingsRedirectAndKeepTheUsers(t *testing.T) {
 	home := t.TempDir()
 	for name, alias := range map[string]string{".gitconfig": "home:", "other": "named:"} {

@@ -237,6 +237,7 @@ func TestOutputsOfADependency(t *testing.T) {
 	b.wasOffline()
 }
 
+// Terragrunt 0.85 has one more: it downloads a module with only *.tofu files on every run.
 func TestTerragruntsOwnDownloads(t *testing.T) {
 	bothWays(t, func(b *bed) {
 		b.lock(gitPackage, "", net("locked"))
