@@ -162,7 +162,20 @@ exports_files(["tfmirror"])
 tf_providers_lock(name = "providers_lock")
 `)
 	b.write(".gitignore", "/bazel-*\n/tfmirror\n")
+	b.addTflock()
 	return b
+}
+
+// addTflock writes the installer's scripts. Without a recorded checksum of the helper, each run starts Bazel once.
+func (b *bed) addTflock() {
+	names := strings.NewReplacer("=NAME", "=tflock", "=HUB", "=@tf_toolchains", "=LOCK_TARGET", "=//:providers_lock")
+	script := func(name string) string {
+		text, err := os.ReadFile("../../tools/installer/" + name)
+		b.must(err)
+		return names.Replace(string(text))
+	}
+	writeTflock(b.t, b.ws.Dir, script("stub.sh"))
+	b.write(".rules_tf_mirror/short_command.sh", script("short_command.sh"))
 }
 
 func (b *bed) path(name string) string { return filepath.Join(b.scratch, name) }

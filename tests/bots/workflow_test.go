@@ -2,13 +2,16 @@ package bots
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The lock target changes the top-level versions file, creates that of live, and deletes that of unused.
@@ -102,6 +105,16 @@ func TestScheduledUpgradeHasReport(t *testing.T) {
 	}
 }
 
+// writeTflock gives a repository that short command.
+func writeTflock(t *testing.T, repository, script string) {
+	t.Helper()
+	bin := filepath.Join(repository, ".rules_tf_mirror", "bin")
+	if err := os.MkdirAll(bin, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	testtools.WriteScript(t, filepath.Join(bin, "tflock"), script)
+}
+
 // After exit code 3 or 4 the workflow goes on to its pull request. It ends with the exit code of the upgrade in any case.
 func TestScheduledUpgradeWithFailure(t *testing.T) {
 	t.Parallel()
@@ -109,10 +122,11 @@ func TestScheduledUpgradeWithFailure(t *testing.T) {
 		t.Skip("the workflow runs in Bash")
 	}
 	for code, want := range map[int]string{0: "proposed", 1: "", 2: "", 3: "proposed", 4: "proposed"} {
-		script := fmt.Sprintf("bazel() { return %d; }; GITHUB_OUTPUT=./out RUNNER_TEMP=.; (%s); printf proposed; . ./out; CODE=$code; %s",
-			code, scriptWith(t, "--upgrade"), scriptWith(t, "$CODE"))
+		script := fmt.Sprintf("GITHUB_OUTPUT=./out RUNNER_TEMP=.; (%s); printf proposed; . ./out; CODE=$code; %s",
+			scriptWith(t, "--upgrade"), scriptWith(t, "$CODE"))
 		cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
 		cmd.Dir = t.TempDir()
+		writeTflock(t, cmd.Dir, fmt.Sprintf("#!/bin/sh\nexit %d\n", code))
 		if out, err := cmd.Output(); string(out) != want || cmd.ProcessState.ExitCode() != code {
 			t.Errorf("exit code %d: got %q, %v; want %q", code, out, err, want)
 		}
