@@ -22,6 +22,7 @@ func TestOwnTargets(t *testing.T) {
 	requireFacts(t)
 	p := newOwnTargetsProject(t)
 	g := readPages(t, filepath.Join(moduleDir, "docs", "integrations", "bazel.md"))
+	delete(g.pending, shellFunctions) // TestGuides types them at a terminal
 	g.writeScripts(p)
 
 	g.follow(p, "Run a script")

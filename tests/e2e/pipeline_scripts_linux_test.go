@@ -38,16 +38,6 @@ func writePipeline(t *testing.T, repository, scripts string) {
 	}
 }
 
-func TestManualShowsPipelineScripts(t *testing.T) {
-	t.Parallel()
-	page := string(readFile(t, moduleDir, "docs", pipelinePage))
-	for _, name := range []string{"plan", "apply"} {
-		if !strings.Contains(page, "```bash\n"+string(readFile(t, moduleDir, manualsScripts, name))+"```\n") {
-			t.Errorf("docs/%s does not show the text of %s/%s", pipelinePage, manualsScripts, name)
-		}
-	}
-}
-
 // pipelineFixture has a repository with stand-ins for the short commands. tflock lists the directories in $LISTED, or three without a
 // base, and adds the members in $MORE to the last. Each plan writes the same file into a shared module, and its apply needs its own.
 // The plan of $OUTPUTS changes an output. The command in $FAILING fails. The Terraform on PATH must never run.

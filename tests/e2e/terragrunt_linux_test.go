@@ -74,7 +74,8 @@ func checkRefusedTerragrunt(p *project, locked *registry.Release) {
 // checkLockFilesOfUnits follows the manual's step for removing the rules. Git ignores lock files, and Terragrunt's copies have some too.
 func checkLockFilesOfUnits(p *project) {
 	const leftByHook = "mkdir module; touch module/.terraform.lock.hcl\n"
-	p.paste("units", leftByHook+blockUnder(p.t, "reference/install.md", "Keep the versions of units", "sh"))
+	activate := p.exportClient() + "source ../.rules_tf_mirror/activate\n"
+	p.paste("units", activate+leftByHook+blockUnder(p.t, "reference/install.md", "Keep the versions of units", "sh"))
 	const want = "units/app/.terraform.lock.hcl\nunits/db/.terraform.lock.hcl\n"
 	if got := p.paste(".", "git ls-files '*.terraform.lock.hcl'"); got != want {
 		p.t.Errorf("Git tracks the lock files %q, want %q", got, want)

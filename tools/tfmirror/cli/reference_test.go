@@ -35,8 +35,9 @@ The optional Bazel targets have [their own rules](../targets/rules.md).
 `
 
 const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
-	"This page shows the `--help` of [`//:providers_lock`](#tfmirror-lock), [`with_mirror`](#tfmirror-with-mirror) and\n" +
-	"[`bundle`](#tfmirror-bundle). Each of these targets runs a command of the `tfmirror` program. Write its flags after `--`.\n" +
+	"This page shows the `--help` of [`tflock`](#tfmirror-lock), [`with_mirror`](#tfmirror-with-mirror) and\n" +
+	"[`bundle`](#tfmirror-bundle). Its examples use " +
+	"[the equivalent Bazel commands](../integrations/bazel.md#short-commands-and-bazel-commands).\n" +
 	"See also [JSON and exit codes](json.md), and [the optional `//:sync` and `//:roots`](../targets/commands.md).\n\n" +
 	"For scripts without Bazel, `tfmirror` also has the commands `fetch`, `install`, `gather` and `hash`. To see what they do, run\n" +
 	"`bazel run @rules_tf_mirror//tools:tfmirror -- --help`\n"
