@@ -13,46 +13,46 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// Consumer is what has versions: a directory, a root module or a Terragrunt unit. Each kind has a constructor, and other packages only read
-// the fields.
+// Consumer is anything that has its own versions: a directory, a root module or a Terragrunt unit. Each kind has a constructor, and other
+// packages only read the fields.
 type Consumer struct {
-	Dir    string            // of the configuration, relative to the workspace; of a unit, its file
-	Config *config.Directory // what it requires with its own remote modules; nil if there is no configuration
+	Dir    string            // the configuration's directory, or a unit's file; relative to the workspace
+	Config *config.Directory // its requirements, read with its versions of remote modules; nil without a configuration
 	Rule
 	Scope
 	Lock Lock
 
-	IsRoot bool
-	Module *Consumer   // of a root; nil if sync does not manage its module
-	Roots  []*Consumer // of a directory
-	Unit   *Unit       // of a unit. In a Plan, the module in the unit's directory has it too
+	IsRoot bool        // it is the rule of a root module, as opposed to a directory or a unit
+	Module *Consumer   // the directory that a root deploys; nil if sync does not manage that directory
+	Roots  []*Consumer // the roots that deploy a directory
+	Unit   *Unit       // set for a unit. In a Plan, the module in the unit's directory has it too
 
-	// Only in the consumers of a Plan.
-	former  *config.Directory // read with the modules that were locked before the run
-	peer    *Consumer         // of a unit and the module in its directory the other, which has the same lock file
-	sharers []*Consumer       // the units that have a unit's lock file, with itself
+	// The remaining fields are set only in the consumers of a Plan.
+	former  *config.Directory // Config, read with the versions of remote modules that were locked before the run
+	peer    *Consumer         // links a Terragrunt unit and the module in its directory. They share one .terraform.lock.hcl
+	sharers []*Consumer       // all units that use this unit's .terraform.lock.hcl, including itself
 
 	followsUnits bool // it is the template of a stack's units, and is not deployed itself
 	hasCallers   bool // it is a library that follows other consumers. One that nothing calls may be a root module with a local state
 
-	// Set by joinUnits.
-	joined, formerJoined *config.Directory
-	asRead               *config.Directory                        // Config without the conflicts with other consumers; nil if there is none
-	limits               map[provider.Address]provider.Constraint // on an upgrade, by all units of its template's lock file
+	// joinUnits sets these fields.
+	joined, formerJoined *config.Directory                        // what Joined returns for a unit with a peer, after and before the run
+	asRead               *config.Directory                        // Config before invalidate has added conflicts to it, or else nil
+	limits               map[provider.Address]provider.Constraint // keep an upgrade within the constraints of all sharers
 }
 
 // Rule is what BUILD files say about a directory or a root.
 type Rule struct {
 	Label           string // empty for a directory that sync does not manage
-	ToolVersion     string // the version attribute of its rule, or of the rule of its module
+	ToolVersion     string // the version attribute of its rule, or of its module's rule
 	IsGenerated     bool   // sync maintains its rule
 	Listed          bool   // its rule lists its versions, or is going to
-	HasKeepComment  bool   // on that list, or something else prevents sync from editing it
-	WithKeepComment Lists  // the single elements that have a `# keep` comment
+	HasKeepComment  bool   // that list has a `# keep` comment, or something else prevents sync from editing it
+	WithKeepComment Lists  // the elements of that list that have a `# keep` comment of their own
 	HasHiddenRoots  bool   // a directory has roots in a macro or a comprehension
-	HasUnseenRoots  bool   // some of those are not among Roots either, which has the rules that sync can read but not edit
+	HasUnseenRoots  bool   // some hidden roots are missing from Roots, which has only those that sync can read but not edit
 
-	GoneRoots []string // of a directory: the roots without a rule that the inventory remembers, by the names of their sections
+	GoneRoots []string // the section names of a directory's roots that have lost their rule, and that the inventory remembers
 }
 
 // HasRule reports whether a BUILD file has a rule for the consumer, or sync is going to write one. Without a rule, only its record and a
@@ -61,11 +61,11 @@ func (r Rule) HasRule() bool { return r.Label != "" }
 
 // Scope says how the lock target covers a directory or a unit.
 type Scope struct {
-	Gathered   bool      // the lock target covers it
-	IsMatched  bool      // by a pattern in the requirements of the lock target
+	Gathered   bool      // the lock target reads its requirements and locks them
+	IsMatched  bool      // a pattern in the requirements of the lock target matches it
 	IsRootless bool      // it has no rule, and sync would give it no root
-	Unmanaged  Unmanaged // if it has no rule
-	CopiesFrom []string  // the directories whose files Terragrunt may copy into this one. It counts as their caller
+	Unmanaged  Unmanaged // set if it has no rule that sync manages
+	CopiesFrom []string  // the directories whose files Terragrunt may copy into this one, which is treated as their caller
 }
 
 // NewDirectory returns the consumer of a module's directory.
@@ -73,8 +73,8 @@ func NewDirectory(dir string, read *config.Directory, rule Rule, scope Scope, lo
 	return &Consumer{Dir: dir, Config: read, Rule: rule, Scope: scope, Lock: lock}
 }
 
-// NewRoot returns the consumer of a root module, and adds it to the Roots of its directory. A root that lists no versions uses those of
-// that directory, which is nil if sync does not manage it.
+// NewRoot returns the consumer of a root module, and adds it to dir.Roots. dir is the directory that the root deploys, or nil if sync does
+// not manage that directory. A root that lists no versions uses the versions of dir.
 func NewRoot(dir *Consumer, rule Rule) *Consumer {
 	if dir == nil {
 		return &Consumer{IsRoot: true, Rule: rule}
@@ -89,8 +89,8 @@ func NewUnit(file string, read *config.Directory, unit Unit, scope Scope, lock L
 	return &Consumer{Dir: file, Config: read, Unit: &unit, IsGenerated: true, Scope: scope, Lock: lock}
 }
 
-// WithLocks returns copies of consumers, each with its complete Lock. A constructor gets only what the directory itself tells: whether a
-// file is written, linked or tracked depends on the other consumers, or takes one Git command for all.
+// WithLocks returns copies of the consumers, each with its Lock replaced by the one in locks. A constructor cannot get the complete Lock:
+// whether a file is written, linked or tracked depends on the other consumers, or takes one Git command for all.
 func WithLocks(consumers []*Consumer, locks map[*Consumer]*Lock) []*Consumer {
 	clones := cloneConsumers(consumers)
 	for i, c := range consumers {
@@ -99,14 +99,16 @@ func WithLocks(consumers []*Consumer, locks map[*Consumer]*Lock) []*Consumer {
 	return clones
 }
 
-// Unmanaged is what BUILD files say about a directory that sync does not manage. Its roots are no consumers, and share its versions.
+// Unmanaged is what BUILD files say about a directory that sync does not manage. Its roots are not consumers, and use the directory's
+// versions.
 type Unmanaged struct {
-	Modules        []string // labels
-	Roots          []string // labels, of any package
-	HasUnseenRoots bool     // in a macro or a comprehension
+	Modules        []string // the labels of the directory's module rules
+	Roots          []string // the labels of its roots, which may be in any package
+	HasUnseenRoots bool     // it has further roots in a macro or a comprehension
 }
 
-// asWhole returns the names that stand for the consumer with all roots that use its versions.
+// asWhole returns the names by which a --root pattern selects the consumer, together with all roots that use its versions. They are its
+// Name, and a unit's directory or the labels of an unmanaged directory's module rules.
 func (c *Consumer) asWhole() []string {
 	if c.IsUnit() {
 		return []string{c.Name(), c.LockDir()}
@@ -114,7 +116,7 @@ func (c *Consumer) asWhole() []string {
 	return append([]string{c.Name()}, c.Unmanaged.Modules...)
 }
 
-// Name returns the label, or else the directory.
+// Name returns the consumer's label, or its Dir if it has no rule.
 func (c *Consumer) Name() string { return cmp.Or(c.Label, c.Dir) }
 
 // RootFlag returns the flag that limits an upgrade to the consumer.
@@ -122,7 +124,7 @@ func (c *Consumer) RootFlag() string {
 	return "--root=" + cmp.Or(c.Label, "/"+path.Join("/", c.LockDir()))
 }
 
-// moduleName returns a value for --root that selects a directory as a whole.
+// moduleName returns a value for --root that selects a directory as a whole: the label of its module rule, or else //DIRECTORY.
 func (c *Consumer) moduleName() string {
 	if len(c.Unmanaged.Modules) > 0 {
 		return c.Unmanaged.Modules[0]
@@ -130,7 +132,7 @@ func (c *Consumer) moduleName() string {
 	return cmp.Or(c.Label, "/"+path.Join("/", c.Dir))
 }
 
-// section returns the name of a root in the record of its directory, and "" for any other consumer.
+// section returns the name of a root's section in the record of its directory, or "" if the consumer is not a root.
 func (c *Consumer) section() string {
 	if !c.IsRoot {
 		return ""
@@ -138,7 +140,8 @@ func (c *Consumer) section() string {
 	return tfversions.TargetName(c.Dir, c.Label)
 }
 
-// IsRecorded reports whether the directory of a consumer gets a record, unless the mirror is hand-written.
+// IsRecorded reports whether the consumer's directory gets a record, provided that the mirror is not hand-written. Every consumer with a
+// configuration does, except a covered library that is not part of a unit.
 func (c *Consumer) IsRecorded() bool {
 	return c.hasConfig() && (c.Directory().Gathered || c.Unit != nil || !c.isCovered())
 }
@@ -146,13 +149,15 @@ func (c *Consumer) IsRecorded() bool {
 // FollowsCallers reports whether the consumer of a Plan is a library that other consumers call.
 func (c *Consumer) FollowsCallers() bool { return c.hasCallers }
 
-// CannotBePlanned reports whether the consumer of a Plan is a module that only a caller can run, even if that is in another repository.
-// A root module without a backend, as in a first trial, has a provider block or needs no input.
+// CannotBePlanned reports whether the consumer of a Plan is a library that only a caller can run, even if that caller is in another
+// repository: it has no backend, no provider block, and a variable without a value. In contrast, a root module without a backend, as in a
+// first trial, has a provider block or needs no input.
 func (c *Consumer) CannotBePlanned() bool {
 	return c.IsValid() && c.isLibrary() && !c.isDeployed() && c.Config.HasUnsetVariable()
 }
 
-// callsInDirectory returns the calls of all consumers that share a record with this one.
+// callsInDirectory returns the remote module calls of all consumers that share this consumer's record: its directory, that directory's
+// roots, and its peer.
 func (c *Consumer) callsInDirectory() []config.RemoteCall {
 	calls := c.Directory().Config.Calls
 	for _, other := range append(slices.Clip(c.Directory().Roots), c.Directory().peer) {
@@ -168,7 +173,7 @@ func (c *Consumer) hasConfig() bool { return c.Config != nil }
 // IsValid reports whether the configuration was read without errors.
 func (c *Consumer) IsValid() bool { return c.hasConfig() && len(c.Config.Errors) == 0 }
 
-// beforeRun returns the consumer with the remote modules that it had.
+// beforeRun returns a copy of the consumer whose configuration is read with the versions of remote modules that were locked before the run.
 func (c *Consumer) beforeRun() *Consumer {
 	before := *c
 	before.Config = c.former
@@ -176,14 +181,17 @@ func (c *Consumer) beforeRun() *Consumer {
 	return &before
 }
 
+// isGathered reports whether the lock target covers the consumer, and its configuration was read without errors.
 func (c *Consumer) isGathered() bool { return c.Gathered && c.IsValid() }
 
-// wants returns what the consumer's configuration says about a provider.
+// wants returns the places in the consumer's configuration that require the provider of a use, each with its constraint. It returns nil for
+// the use of a module.
 func (c *Consumer) wants(use Use, tool provider.Tool) []config.Want {
-	return c.Config.Wants[addressOf(sourceQuestion{use.Source, tool})] // a module has no address
+	return c.Config.Wants[addressOf(sourceQuestion{use.Source, tool})] // a module's source is no provider address, so it finds nothing
 }
 
-// required returns the uses of a consumer without versions.
+// required returns a Use, with no version chosen yet, for each provider of the consumer and then for each resolved call of a registry
+// module. It returns nil if the configuration has errors.
 func (c *Consumer) required(tool provider.Tool) (uses []Use) {
 	if !c.IsValid() {
 		return nil
@@ -199,21 +207,23 @@ func (c *Consumer) required(tool provider.Tool) (uses []Use) {
 	return uses
 }
 
+// resolvedCalls returns the consumer's calls of remote modules whose contents are known from the facts.
 func (c *Consumer) resolvedCalls() []config.RemoteCall {
 	return filter(c.Config.Calls, func(call config.RemoteCall) bool { return call.Found != nil })
 }
 
-// Directory returns the consumer that owns the configuration and the lock file.
+// Directory returns the consumer that owns the configuration and the .terraform.lock.hcl: a root's Module, or else c itself.
 func (c *Consumer) Directory() *Consumer { return cmp.Or(c.Module, c) }
 
-// isFixedByComment reports whether the consumer's version of a source cannot be rewritten.
+// isFixedByComment reports whether the consumer's version of a source cannot be rewritten, because its rule's list, or the list's element
+// for that source, has a `# keep` comment.
 func (c *Consumer) isFixedByComment(r Requirement, tool provider.Tool) bool {
 	kept, _ := c.WithKeepComment.Versions(r, tool)
 	return c.HasKeepComment || len(kept) > 0
 }
 
-// fixedByComment returns a directory or one of its roots if that rule's commit of a branch cannot be rewritten, or else nil. Bazel fetches
-// only the packages that a rule lists, so the directory could not run another commit.
+// fixedByComment returns the first of a directory and its roots whose rule keeps its commit of a branch with a `# keep` comment, or nil.
+// Bazel fetches only the packages that a rule lists, so the directory could not run another commit.
 func (c *Consumer) fixedByComment(branch string) *Consumer {
 	isOfBranch := func(name string) bool { return module.WithoutCommit(name) == branch }
 	return xslices.Find(c.withRoots(), func(holder *Consumer) bool {
@@ -221,10 +231,11 @@ func (c *Consumer) fixedByComment(branch string) *Consumer {
 	})
 }
 
-// follows reports whether c is a root that uses the versions of its directory.
+// follows reports whether c is a root that lists no versions, and so uses the versions of its directory.
 func (c *Consumer) follows() bool { return c.Module != nil && !c.Listed }
 
-// servesUnlisted reports whether a directory decides for a rule that gets the whole mirror.
+// servesUnlisted reports whether c is a directory whose versions may be used by a rule that lists none, and so gets the whole mirror. That
+// rule is the directory's own, one of its Roots, or a root in a macro or comprehension.
 func (c *Consumer) servesUnlisted() bool {
 	switch {
 	case c.IsRoot:
@@ -235,19 +246,22 @@ func (c *Consumer) servesUnlisted() bool {
 	return slices.ContainsFunc(c.Roots, (*Consumer).follows)
 }
 
-// hasState reports whether a consumer is a root, or stands for roots that sync cannot edit.
+// hasState reports whether a consumer stands for a Terraform state: it is a root, or a directory with roots in a macro or comprehension.
 func (c *Consumer) hasState() bool { return c.IsRoot || c.HasHiddenRoots }
 
-// isCovered reports whether a directory is a library without entries of its own. It takes the providers of its callers.
+// isCovered reports whether a directory has no roots, and the lock target does not gather it. Such a library adds no entries to the mirror,
+// so it has to use the providers that are mirrored for its callers.
 func (c *Consumer) isCovered() bool { return !c.hasState() && !c.Gathered && len(c.Roots) == 0 }
 
-// IsReported reports whether messages name the consumer. The roots of a module stand for it.
+// IsReported reports whether messages name the consumer. A directory with roots is not named, because its roots are, unless it also has
+// roots in a macro or comprehension.
 func (c *Consumer) IsReported() bool { return len(c.Roots) == 0 || c.HasHiddenRoots }
 
 // withRoots returns a directory and its roots.
 func (c *Consumer) withRoots() []*Consumer { return append([]*Consumer{c}, c.Roots...) }
 
-// cloneConsumers returns copies that refer to each other as the consumers do.
+// cloneConsumers returns shallow copies of the consumers, whose Module and Roots point to the other copies. Each directory must come before
+// its roots.
 func cloneConsumers(consumers []*Consumer) (clones []*Consumer) {
 	cloneOf := map[*Consumer]*Consumer{}
 	for _, c := range consumers {
@@ -263,30 +277,35 @@ func cloneConsumers(consumers []*Consumer) (clones []*Consumer) {
 	return clones
 }
 
-// CalledDir returns the directory of a consumer's local call, relative to the workspace.
+// CalledDir returns the directory that a consumer's local module call names, relative to the workspace. The paths of a consumer without a
+// rule are relative to mirrorDir.
 func (c *Consumer) CalledDir(call config.Call, mirrorDir string) string {
-	if !c.HasRule() { // sync has not converted its paths
+	if !c.HasRule() { // sync makes only the paths of its own rules relative to the workspace
 		return path.Join(mirrorDir, call.Dir)
 	}
 	return call.Dir
 }
 
-// isLibrary reports whether a consumer is a module without a root. One that the lock target lists, and that sync does not manage,
-// counts as a root.
+// isLibrary reports whether a consumer is a module that no root deploys, or a stack's template that is not deployed itself. A directory
+// that the lock target lists by name, and that sync does not manage, is treated as a root module.
 func (c *Consumer) isLibrary() bool {
 	return c.IsRootless || c.followsUnits || c.HasRule() && !c.hasState() && len(c.Roots) == 0
 }
 
-// canLead reports whether libraries may follow a consumer. The roots of a module stand for it, and the callers of a covered library too.
+// canLead reports whether the libraries that a consumer calls may take their versions from it. They do not take them from a directory with
+// roots, but from those roots, and not from a covered library, but from its callers.
 func (c *Consumer) canLead() bool { return c.hasConfig() && c.IsReported() && !c.isCovered() }
 
-// IsContradicted reports whether the chosen modules have made a consumer invalid, as by constraints that exclude each other.
+// IsContradicted reports whether a consumer was valid before the run, and is invalid with the module versions that the run has chosen. For
+// example, the new release of a module requires a provider version that the directory excludes.
 func (c *Consumer) IsContradicted() bool { return c.beforeRun().IsValid() && !c.IsValid() }
 
+// hasProviders reports whether the consumer or its peer requires any published provider.
 func (c *Consumer) hasProviders() bool {
 	return len(c.Config.Constraints) > 0 || c.peer != nil && len(c.peer.Config.Constraints) > 0
 }
 
+// requires reports whether the consumer's configuration requires a provider, whether that is published or built in the workspace.
 func (c *Consumer) requires(source string, tool provider.Tool) bool {
 	a, _ := provider.ParseAddress(source, tool)
 	_, isPublished := c.Config.Constraints[a]
@@ -294,13 +313,15 @@ func (c *Consumer) requires(source string, tool provider.Tool) bool {
 	return isPublished || isBuilt
 }
 
+// hasTree reports whether --tree shows the consumer. It has to be valid and reported, and must not be the module in the directory of an
+// evaluated unit.
 func (c *Consumer) hasTree() bool {
-	isInUnit := !c.IsUnit() && c.isEvaluated() // the unit's tree has both
+	isInUnit := !c.IsUnit() && c.isEvaluated() // the unit's tree includes the module in its directory
 	return c.IsValid() && c.IsReported() && !isInUnit
 }
 
-// isDeployed reports whether a consumer with a configuration has a backend or a provider block. Terragrunt may generate both for a unit,
-// and the rule of a root may supply the backend.
+// isDeployed reports whether a consumer has a backend or a provider block, or is assumed to. Units are assumed to, because Terragrunt may
+// generate both, and so are roots, because their rule may supply the backend. The consumer must have a configuration.
 func (c *Consumer) isDeployed() bool {
 	if c.Unit != nil && !c.followsUnits || c.hasState() || len(c.Unmanaged.Roots) > 0 {
 		return true
@@ -308,24 +329,25 @@ func (c *Consumer) isDeployed() bool {
 	return c.Config.HasBackend || c.Config.HasProviderBlock
 }
 
-// Lock says whose a directory's .terraform.lock.hcl is. The zero value is the user's file, if there is one. A file that a run has
-// generated has no versions, and so is like none.
+// Lock describes a directory's .terraform.lock.hcl. The zero value means that the file, if there is one, is the user's and is tracked. A
+// file that a run has generated supplies no versions, and is treated as missing.
 type Lock struct {
-	IsWritten   bool // by the lock target, which has lock_files
-	IsUntracked bool // other checkouts do not have it
-	IsIgnored   bool // by Git, so they never will
-	IsEmpty     bool // it is the user's, and has no providers yet
+	IsWritten   bool // the lock target writes the file, because it has lock_files
+	IsUntracked bool // Git does not track the file, so other checkouts do not have it
+	IsIgnored   bool // Git ignores the file, so other checkouts never will
+	IsEmpty     bool // the file is the user's, and has no providers yet
 	IsLinked    bool // another directory has the same file, through a symbolic link
-	IsForeign   bool // it is that of a template in a Git submodule, at which the patterns stop
-	HasLostMark bool // it is a generated one that plain init has rewritten, so its versions do not count
+	IsForeign   bool // the file belongs to a template in a Git submodule, which the lock target's patterns do not enter
+	HasLostMark bool // the file was generated, and plain init has rewritten it without the mark. Its versions are ignored
 
-	InSource map[string]string // versions by provider, in the tracked file of a unit's local source
+	InSource map[string]string // versions by provider, from the tracked .terraform.lock.hcl of a unit's local source
 
-	yields  bool // to the directory's pins; set in the consumers of a Plan
-	isCache bool // it yields, and with_mirror keeps it up to date; likewise
+	yields  bool // the file is untracked, and the directory's pins take precedence. Set only in the consumers of a Plan
+	isCache bool // the file yields, and with_mirror keeps it up to date. Set only in the consumers of a Plan
 }
 
-// ContradictedPins returns the entries in the lists of a directory and its roots for which its lock file has another version.
+// ContradictedPins returns "SOURCE:VERSION" for each provider that the rule of a directory, or of one of its roots, lists with another
+// version than the directory's .terraform.lock.hcl has. VERSION is the listed one. lists is keyed by label.
 func (c *Consumer) ContradictedPins(lists map[string]Lists, tool provider.Tool) (entries []string) {
 	for _, holder := range c.withRoots() {
 		for source, version := range c.Config.Locked {
@@ -338,21 +360,25 @@ func (c *Consumer) ContradictedPins(lists map[string]Lists, tool provider.Tool) 
 	return entries
 }
 
-// hasLock reports whether a directory has a lock file that no run has generated.
+// hasLock reports whether a directory has a .terraform.lock.hcl, tracked or not, that no run has generated.
 func (c *Consumer) hasLock() bool { return len(c.Config.Locked) > 0 || c.Lock.IsEmpty }
 
-// isBound reports whether a directory has a lock file that comes before its pins.
+// isBound reports whether a directory has a .terraform.lock.hcl whose versions take precedence over the directory's pins.
 func (c *Consumer) isBound() bool { return c.hasLock() && !c.Lock.yields }
 
-// sharesLock reports whether one lock file decides on the providers of all roots of a directory.
+// sharesLock reports whether one .terraform.lock.hcl decides the provider versions of all roots of a directory. It does if the lock target
+// writes the file, or if the file takes precedence over the pins.
 func (c *Consumer) sharesLock() bool { return c.Lock.IsWritten || c.isBound() }
 
-// mayRequireMore reports whether a part of the configuration could not be read, so that any entry of its lock file may be required.
+// mayRequireMore reports whether a part of the configuration could not be read. Any provider in its .terraform.lock.hcl may then be
+// required.
 func (c *Consumer) mayRequireMore() bool {
 	return len(c.Config.Unknown)+len(c.Config.Warnings) > 0 || c.Config.HasUnresolved()
 }
 
-// knowsAllOfLock reports whether c is a directory with a tracked lock file, and all that may need a provider in that file is known.
+// knowsAllOfLock reports whether it is possible to tell which providers in a directory's .terraform.lock.hcl are unneeded. The file must be
+// neither untracked nor linked, the whole configuration must be read, and the directory and all its roots must have lists that sync
+// maintains. It is false for roots and units.
 func (c *Consumer) knowsAllOfLock() bool {
 	switch {
 	case c.IsRoot, !c.IsValid(), c.Unit != nil:
@@ -362,6 +388,6 @@ func (c *Consumer) knowsAllOfLock() bool {
 	case c.mayRequireMore():
 		return false
 	}
-	keepsOwnList := func(c *Consumer) bool { return !c.Listed || c.HasKeepComment } // so nothing tells what its state has
+	keepsOwnList := func(c *Consumer) bool { return !c.Listed || c.HasKeepComment } // then no list tells which providers its state has
 	return !slices.ContainsFunc(c.withRoots(), keepsOwnList)
 }

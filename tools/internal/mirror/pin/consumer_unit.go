@@ -14,44 +14,45 @@ import (
 	"rules_tf_mirror/tools/internal/format/toolfile"
 )
 
-// Terragrunt initializes a unit with its source, the unit's own *.tf files, and the files that it generates. The first two are consumers,
-// and peers if there are both. They share the unit's lock file, whose other entries may serve the rest.
+// Terragrunt initializes a unit with its source, the unit's own *.tf files, and the files that it generates. The source is one consumer,
+// and the own files are another. If a unit has both, they are peers. They share the unit's .terraform.lock.hcl, whose other entries may
+// serve the generated files.
 
 const lockFileName = ".terraform.lock.hcl"
 
 // Unit is what is known of a Terragrunt unit, besides the requirements of its source.
 type Unit struct {
-	Declarations []terragrunt.Declaration // that Terragrunt may generate for it, with paths relative to the workspace
-	HasInputs    bool                     // they decide which modules it calls
+	Declarations []terragrunt.Declaration // provider declarations that Terragrunt may generate; paths are relative to the workspace
+	HasInputs    bool                     // it passes inputs, which decide which modules it calls
 	HasRule      bool                     // its directory has a module rule
 	IsComplete   bool                     // nothing but its source and its own files can require a provider
-	HasOwnFiles  bool                     // they may be no consumer, as when the lock target does not list the directory
-	IsEvaluated  bool                     // the configuration of its source has its own and its generated files
-	IsKnown      bool                     // in full, so that nothing unread can replace or remove a constraint
-	IsUnserved   bool                     // Terragrunt selects the version of its source. The recorded one only tells its providers
+	HasOwnFiles  bool                     // it has *.tf files. They have no consumer if the lock target does not list the directory
+	IsEvaluated  bool                     // its Config includes its own and its generated files, besides its source
+	IsKnown      bool                     // it is read in full, so no unread file can replace or remove a constraint
+	IsUnserved   bool                     // Terragrunt selects its source's version. The recorded version only tells the providers
 
-	// Only for a unit that a stack file generates. The files are relative to the workspace.
-	Stack, Template string
-	HasTemplateLock bool
-	VersionDirs     []string          // whose version files come before those beside Stack, beginning with that of Template
+	// The remaining fields are set only for a unit that a stack file generates. Paths are relative to the workspace.
+	Stack, Template string            // the stack file, and the unit file of the template
+	HasTemplateLock bool              // the template has a tracked .terraform.lock.hcl, which the unit uses
+	VersionDirs     []string          // searched for version files before the directory of Stack; the template's comes first
 	TemplateRuns    bool              // the template may be deployed itself
-	Leftover        map[string]string // versions by source, in the untracked lock file of a unit that was never locked
+	Leftover        map[string]string // versions by source, in the untracked .terraform.lock.hcl of a unit that was never locked
 
-	RemoteVersions map[string][]toolfile.Choice // for those of VersionDirs that are generated from remote templates
-	Origin         *fact.StackOrigin            // of all that Stack calls; nil if it has no locked remote template
+	RemoteVersions map[string][]toolfile.Choice // the version files of the VersionDirs that are generated from remote templates
+	Origin         *fact.StackOrigin            // the Origin of every module call of Stack; nil if it has no locked remote template
 }
 
-// IsUnit reports whether a consumer is the source of a Terragrunt unit. It requires nothing if that source is unknown.
+// IsUnit reports whether a consumer stands for the source of a Terragrunt unit. If that source is unknown, the consumer requires nothing.
 func (c *Consumer) IsUnit() bool { return filekind.IsUnitFile(c.Dir) }
 
-// LockDir returns the directory of a consumer's lock file.
+// LockDir returns the directory whose record and .terraform.lock.hcl belong to a consumer: its Dir, or the directory of a unit's file.
 func (c *Consumer) LockDir() string { return LockDirOf(c.Dir) }
 
-// isPlainUnit reports whether only a directive covers a unit. Its record then repeats its lock file, tracked or not, as it did before
-// there were patterns.
+// isPlainUnit reports whether a consumer is a unit that only a directive covers, and no pattern of the lock target. Its record then repeats
+// its .terraform.lock.hcl, tracked or not, which is how units behaved before there were patterns.
 func (c *Consumer) isPlainUnit() bool { return c.IsUnit() && !c.IsMatched }
 
-// JointWants returns what a consumer and its peer say about a provider.
+// JointWants returns the places in the configurations of a consumer and its peer that require the provider of a use, without duplicates.
 func (c *Consumer) JointWants(use Use, tool provider.Tool) []config.Want {
 	wants := c.wants(use, tool)
 	if c.peer == nil {
@@ -63,27 +64,31 @@ func (c *Consumer) JointWants(use Use, tool provider.Tool) []config.Want {
 	return slices.Concat(wants, except(c.peer.wants(use, tool), isRepeated))
 }
 
-// agreesWithPeer reports whether a consumer and its peer need one version. Without a pattern or a lock file each has its own, as before
-// there were patterns.
+// agreesWithPeer reports whether a consumer has a peer, and both must get the same version of each provider. They must if a pattern matches
+// either, or a .terraform.lock.hcl decides for either. Otherwise each has its own versions, as before there were patterns.
 func (c *Consumer) agreesWithPeer() bool {
 	needsOne := func(c *Consumer) bool { return c.IsMatched || c.sharesLock() }
 	return c.peer != nil && (needsOne(c) || needsOne(c.peer))
 }
 
-// jointRequirement adds the constraints of all that need the same version as a consumer, unless they contradict the consumer's.
+// jointRequirement returns a provider's requirement, narrowed by the constraints of all that must get the same version as the consumer: its
+// peer, and in an upgrade the units that share its .terraform.lock.hcl. A constraint that contradicts the consumer's is left out, and
+// fitsPeer is false if that is the peer's. The requirement of a module, or of a consumer outside units, is returned as it is.
 func (c *Consumer) jointRequirement(r Requirement, tool provider.Tool) (joint Requirement, fitsPeer bool) {
 	if c.Unit == nil || r.Kind != Provider {
 		return r, true
 	}
 	a, _ := provider.ParseAddress(r.Source, tool)
-	if joint, fitsPeer = c.withPeer(r, tool); !fitsPeer && c.IsUnit() { // it has replaced a file of its peer, but not the peer's modules
+	if joint, fitsPeer = c.withPeer(r, tool); !fitsPeer && c.IsUnit() { // the peer's file is replaced, but its modules still run
 		joint, _ = joint.narrowed(a, c.Joined().Constraints)
 	}
 	joint, _ = joint.narrowed(a, c.limits)
 	return joint, fitsPeer
 }
 
-// withPeer adds the constraint of a consumer's peer, unless it contradicts the consumer's.
+// withPeer returns a provider's requirement, narrowed by the constraint of the consumer's peer if the two must agree. It returns r and
+// false if the constraints contradict each other, if they differ while the unit's module is read without its inputs, or if only a file that
+// Terragrunt overwrites excludes the version in .terraform.lock.hcl.
 func (c *Consumer) withPeer(r Requirement, tool provider.Tool) (joint Requirement, isSatisfiable bool) {
 	if !c.agreesWithPeer() || r.Kind != Provider {
 		return r, true
@@ -102,7 +107,8 @@ func (c *Consumer) withPeer(r Requirement, tool provider.Tool) (joint Requiremen
 	return joint, isSatisfiable
 }
 
-// narrowed adds the constraint on a provider to its requirement, unless no version could meet both.
+// narrowed returns r combined with the constraint that a map has for the provider a, if any. It returns r and false if no version could
+// satisfy both.
 func (r Requirement) narrowed(a provider.Address, constraints map[provider.Address]provider.Constraint) (_ Requirement, fits bool) {
 	theirs, isRequired := constraints[a]
 	if !isRequired || theirs.Canonical() == "" {
@@ -115,19 +121,24 @@ func (r Requirement) narrowed(a provider.Address, constraints map[provider.Addre
 	return OfProvider(a, both), true
 }
 
-// lacksInputs reports whether the module in a unit's directory is read with its defaults, for its Bazel tests. The unit decides then.
+// lacksInputs reports whether c is the module in a unit's directory, and is read with the defaults of its variables instead of the unit's
+// inputs. A directory with a module rule is read that way, for its Bazel tests. Where the two differ, the unit then decides.
 func (c *Consumer) lacksInputs() bool {
 	return c.Unit != nil && c.Unit.HasInputs && !c.IsUnit() && (c.Unit.HasRule || c.HasRule())
 }
 
-// withinUnit notes what the other files of a unit do to a use. A module has only one required_providers, so one that the unit has or
-// generates replaces that of its source. Nothing replaces the constraints of the modules that the source calls.
+// withinUnit returns the use of a provider in a unit, with two fields set. isOverridden says that another file of the unit replaces the
+// use's constraint. FixedBy is a generate block that declares the provider with an unknown constraint, so that the version in
+// .terraform.lock.hcl has to stay. Any other use is returned as it is.
+//
+// A module has only one required_providers block, so a block that the unit has or generates replaces the block of its source. Nothing
+// replaces the constraints of the modules that the source calls.
 func (c *Consumer) withinUnit(use Use, tool provider.Tool) Use {
 	if c.Unit == nil || use.Kind != Provider {
 		return use
 	}
 	yields := c.IsUnit()
-	if c.isEvaluated() { // the unit has all files, so a generated one has replaced the constraint of its peer
+	if c.isEvaluated() { // the unit has read all files, so in a conflict a generated file has replaced the peer's constraint
 		yields = !c.IsUnit()
 	}
 	if _, isSatisfiable := c.jointRequirement(use.Requirement, tool); !isSatisfiable && yields {
@@ -147,19 +158,22 @@ func (c *Consumer) withinUnit(use Use, tool provider.Tool) Use {
 	return use
 }
 
-// excludesLocked reports whether the init of a unit fails on the version of a use in its lock file.
+// excludesLocked reports whether a use's constraint excludes the version in the unit's .terraform.lock.hcl, so that init fails. It is false
+// if the unit replaces that constraint.
 func (c *Consumer) excludesLocked(use Use) bool {
 	locked := c.Config.Locked[use.Source]
 	return locked != "" && !use.isOverridden && !use.Allows(locked)
 }
 
-// keepsEntriesForState reports whether a unit leaves it to init to remove an entry. UnitEntries has such an entry until then.
+// keepsEntriesForState reports whether locking leaves the providers that nothing requires in a unit's .terraform.lock.hcl, since the state
+// may need them. It does if a pattern matches the unit, the file is tracked, and lock_files does not write it. UnitEntries keeps such a
+// provider in the mirror until init removes it from the file.
 func (c *Consumer) keepsEntriesForState() bool {
 	isWritten := c.Lock.IsWritten || c.peer != nil && c.peer.Lock.IsWritten
 	return c.IsMatched && !c.Lock.IsUntracked && !isWritten
 }
 
-// LockDirOf is LockDir for the Dir of a consumer.
+// LockDirOf returns the directory of a unit's file. It returns any other path as it is.
 func LockDirOf(dir string) string {
 	if filekind.IsUnitFile(dir) {
 		return path.Dir(dir)
@@ -167,7 +181,8 @@ func LockDirOf(dir string) string {
 	return dir
 }
 
-// joinPeers connects each unit with the module in its directory.
+// joinPeers makes each unit and the module in its directory each other's peer, and gives the module the unit's Unit. It also sets the
+// sharers of all units.
 func joinPeers(consumers []*Consumer) {
 	joinSharers(filter(consumers, (*Consumer).IsUnit))
 	units := map[string]*Consumer{}
@@ -186,8 +201,9 @@ func joinPeers(consumers []*Consumer) {
 // isEvaluated reports whether a consumer is an evaluated unit, or the module in its directory.
 func (c *Consumer) isEvaluated() bool { return c.Unit != nil && c.Unit.IsEvaluated }
 
-// lockedInSource returns the version in the lock file of a unit's source, which Terragrunt runs while the unit has no such file.
-// The module in the unit's directory shares that version. A generated unit may have a leftover file, which comes first.
+// lockedInSource returns a provider's version in the .terraform.lock.hcl of a unit's source, or nil. Terragrunt runs that version while the
+// unit has no such file of its own. The module in the unit's directory gets the same result. If a generated unit has a leftover file, that
+// file is read instead.
 func (c *Consumer) lockedInSource(use Use) []string {
 	if !c.IsUnit() && c.peer != nil {
 		c = c.peer
@@ -206,7 +222,8 @@ func (c *Consumer) SourceDir(mirrorDir string) string {
 	return c.CalledDir(c.Config.Local[0], mirrorDir)
 }
 
-// RunsLockOfSource reports whether with_mirror gives a unit a provider's version from Lock.InSource, whatever its record says.
+// RunsLockOfSource reports whether with_mirror gives a unit a provider's version from the .terraform.lock.hcl of its local source, whatever
+// its record says. It does if that file has the provider, and the unit is not bound by a file of its own.
 func (c *Consumer) RunsLockOfSource(source string) bool {
 	return c.Lock.InSource[source] != "" && !c.isBound()
 }
@@ -214,7 +231,8 @@ func (c *Consumer) RunsLockOfSource(source string) bool {
 // A stack file generates units as copies of a template. Each has its own versions, unless the template has a tracked lock file, which
 // Terragrunt copies to all of them.
 
-// LockFile returns the path of a consumer's lock file in the workspace.
+// LockFile returns the path of a consumer's .terraform.lock.hcl, relative to the workspace. For a generated unit whose template has a
+// tracked file, that is the template's file.
 func (c *Consumer) LockFile() string {
 	if c.IsUnit() && c.Unit != nil && c.Unit.HasTemplateLock {
 		return path.Join(path.Dir(c.Unit.Template), lockFileName)
@@ -222,7 +240,8 @@ func (c *Consumer) LockFile() string {
 	return path.Join(c.LockDir(), lockFileName)
 }
 
-// foreignVersion returns the version of a provider in a lock file that no upgrade edits, or "".
+// foreignVersion returns a provider's version in the consumer's .terraform.lock.hcl if that file belongs to a Git submodule, so that no
+// upgrade edits it. Otherwise it returns "".
 func (c *Consumer) foreignVersion(source string) string {
 	if !c.Lock.IsForeign {
 		return ""
@@ -230,8 +249,8 @@ func (c *Consumer) foreignVersion(source string) string {
 	return c.Config.Locked[source]
 }
 
-// joinTemplates makes each template that is not deployed itself a library, with its units as the callers. In its own directory it lacks
-// their values and generated constraints, so it would choose versions that nothing runs.
+// joinTemplates sets followsUnits on each template that is not deployed itself, which makes it a library with its units as the callers. In
+// its own directory, a template lacks the units' values and generated constraints, so it would choose versions that nothing runs.
 func joinTemplates(consumers []*Consumer) {
 	isTemplate := map[string]bool{}
 	for _, c := range consumers {
@@ -244,7 +263,8 @@ func joinTemplates(consumers []*Consumer) {
 	}
 }
 
-// followingTemplate returns the Dir of both consumers of a generated unit's template, unless the template may be deployed itself.
+// followingTemplate returns the unit file and the directory of a generated unit's template, which are the Dir of the template's two
+// consumers. It returns nil if c is not generated, or if the template may be deployed itself and so does not follow its units.
 func (c *Consumer) followingTemplate() []string {
 	if !c.IsUnit() || c.Unit.Template == "" || c.Unit.TemplateRuns {
 		return nil
@@ -252,7 +272,8 @@ func (c *Consumer) followingTemplate() []string {
 	return []string{c.Unit.Template, path.Dir(c.Unit.Template)}
 }
 
-// lockedForUnits returns the use of a provider that the units of a template have chosen for its lock file. It is zero for other consumers.
+// lockedForUnits returns, for a template that follows its units, the use of a provider that those units have chosen for the template's
+// .terraform.lock.hcl. It returns the zero Use if they have chosen none, and for any other consumer.
 func (c *Consumer) lockedForUnits(use Use, chosen Versions) Use {
 	if c.followsUnits {
 		for _, unit := range c.usersOfLock() {
@@ -264,7 +285,7 @@ func (c *Consumer) lockedForUnits(use Use, chosen Versions) Use {
 	return Use{}
 }
 
-// joinSharers connects the units that have the same lock file.
+// joinSharers sets the sharers of each unit to all units that have the same .terraform.lock.hcl.
 func joinSharers(units []*Consumer) {
 	byFile := map[string][]*Consumer{}
 	for _, c := range units {

@@ -7,8 +7,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// FlagsForCalls returns the --root flags that limit an upgrade of a module to the consumers with some of its calls. It returns none if the
-// upgrade would reach nothing else anyway, or if only a hand-written entry can be meant, since --root moves no such entry.
+// FlagsForCalls returns the --root flags that limit an upgrade of a module to the consumers that have a call for which isMeant is true, and
+// to the units that share a commit with them in a stack. It returns nil if an upgrade without --root would reach nothing else anyway, or if
+// only a hand-written entry can be meant, since an upgrade with --root changes no such entry.
 func (in Input) FlagsForCalls(source string, isMeant func(*Consumer, config.RemoteCall) bool) (flags []string) {
 	if in.HandWritten {
 		return nil
@@ -28,7 +29,7 @@ func (in Input) FlagsForCalls(source string, isMeant func(*Consumer, config.Remo
 	switch {
 	case !sparesSome:
 		return nil
-	case len(flags) == 0 && len(in.Absent) > 0: // the sparse checkout leaves out those that are meant
+	case len(flags) == 0 && len(in.Absent) > 0: // the meant directories are outside the sparse checkout, so the user has to name them
 		return []string{"--root=//DIRECTORY"}
 	}
 	flags = append(flags, in.stackFlags(source, func(c *Consumer) bool { return slices.Contains(flags, c.RootFlag()) })...)
