@@ -15,10 +15,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// A section stays behind when its directory is renamed, and so does a lock in the former format. Only the user can tell whether a directory
-// that is gone has become a new one.
+// A section stays behind when its directory is renamed, and so does a record in the former format. Only the user can tell whether a
+// directory that is gone has become one of the new directories.
 
-// CheckMoves fails if a directory with a section is gone, and a new directory would get another version than that section has.
+// CheckMoves fails if a directory with a section is gone, and a new directory would get another version than that section has. The error
+// asks for --moved or --deleted.
 func (c Checks) CheckMoves() error {
 	for _, err := range c.UnclearMoves {
 		return err
@@ -42,7 +43,7 @@ func (c Checks) UnclearMoves(yield func(*Consumer, error) bool) {
 		}
 		for _, b := range r.Blocks.Where(func(b tfversions.Block) bool { return b.State == tfversions.Required && b.Version != "" }) {
 			users := filter(added, func(consumer *Consumer) bool { return len(c.inPlaceOf(consumer, b)) > 0 })
-			// A library can explain a block, as after a rename of its parent. It follows its callers, so it needs no --moved.
+			// The likeliest successor may be a library, as after a rename of its parent. It follows its callers, so it needs no --moved.
 			candidates := preferCallers(except(likeliest(old, users), c.libraries.isCalled), callersOf)
 			hasIt := func(consumer *Consumer) bool { return slices.Contains(c.inPlaceOf(consumer, b), b.Version) }
 			for _, consumer := range except(candidates, hasIt) {
@@ -58,7 +59,9 @@ func (c Checks) UnclearMoves(yield func(*Consumer, error) bool) {
 	}
 }
 
-// inPlaceOf returns the versions or commits that a new directory gets where it could have kept that of a block.
+// inPlaceOf returns the versions or commits that a new directory gets of the source of b, a block of a directory that is gone. It considers
+// only the uses and calls that could have kept the block's version, so it skips a version that a constraint, a .terraform.lock.hcl, an
+// upgrade or a stack decides.
 func (c Checks) inPlaceOf(consumer *Consumer, b tfversions.Block) (versions []string) {
 	for _, use := range c.Versions[consumer].of(b.Source) {
 		isUpgraded := use.origin == Requested && compareVersions(use.Version, b.Version) > 0
@@ -84,8 +87,8 @@ func (in Input) IsDeleted(holder string) bool {
 	})
 }
 
-// preferCallers drops the modules that have a backend block and are called, unless nothing else remains. When a root module becomes a
-// unit, its code often moves to such a module, and its state to the unit.
+// preferCallers returns the consumers without the called modules that have a backend block, or all consumers if no other would remain. When
+// a root module becomes a unit, its code often moves to such a module, and its state to the unit.
 func preferCallers(consumers []*Consumer, callersOf map[*Consumer][]*Consumer) []*Consumer {
 	if callers := filter(consumers, func(c *Consumer) bool { return len(callersOf[c]) == 0 }); len(callers) > 0 {
 		return callers
@@ -93,8 +96,8 @@ func preferCallers(consumers []*Consumer, callersOf map[*Consumer][]*Consumer) [
 	return consumers
 }
 
-// widestMove returns the highest parents whose move explains that of a directory, so that one flag covers its siblings too. Such a parent
-// is gone as a whole, and has no record of its own.
+// widestMove widens a directory's move to the highest parents that explain it, so that one --moved flag covers its siblings too. For
+// example, old/eu/app and new/eu/app become old and new. It goes up only to a parent that is gone as a whole, and has no record of its own.
 func (c Checks) widestMove(from, to string) (string, string) {
 	for path.Base(from) == path.Base(to) {
 		parent := path.Dir(from)
@@ -107,7 +110,8 @@ func (c Checks) widestMove(from, to string) (string, string) {
 	return from, to
 }
 
-// likeliest returns the consumers whose paths end most like a former one. It only decides which move the question offers.
+// likeliest returns the consumers whose directories share the most trailing path elements with old, a directory that is gone. That decides
+// only which move the error suggests, and never a version.
 func likeliest(old string, consumers []*Consumer) []*Consumer {
 	longest := 0
 	for _, c := range consumers {
@@ -116,6 +120,8 @@ func likeliest(old string, consumers []*Consumer) []*Consumer {
 	return filter(consumers, func(c *Consumer) bool { return commonSuffix(old, c.LockDir()) == longest })
 }
 
+// otherCandidates returns the sentence " Also new: ...", which names the directories of the candidates other than offered, or "" if there
+// are none.
 func otherCandidates(candidates []*Consumer, offered *Consumer) string {
 	var dirs []string
 	for _, c := range candidates {
@@ -129,7 +135,7 @@ func otherCandidates(candidates []*Consumer, offered *Consumer) string {
 	return " Also new: " + printable.Few(slices.Compact(dirs)) + "."
 }
 
-// commonSuffix returns the number of elements that two relative paths end with alike.
+// commonSuffix returns the number of trailing elements that two relative paths have in common.
 func commonSuffix(a, b string) (count int) {
 	for ; path.Dir(a) != a && path.Base(a) == path.Base(b); a, b = path.Dir(a), path.Dir(b) {
 		count++
