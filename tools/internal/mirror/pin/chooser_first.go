@@ -13,11 +13,12 @@ import (
 
 // This file gives a version to a use whose directory has no current block for it. Its only input from Git's history is Input.OfAbsent.
 
-// place is a source in a directory.
+// place is a source in a directory. In some maps, the holder is a stack file.
 type place struct{ holder, source string }
 
-// withReturning puts a version that a use has had before in the place of a current block. That is its own removed block, or else the block
-// that it has taken along from another directory.
+// withReturning restores an earlier version as the pin in a situation. If prod deletes a module call and adds it again, the call gets the
+// version of its removed block, unless that is excluded or cannot be locked. If a call has moved here from another directory, it gets the
+// version that it had there. Nothing is restored for a called library, or if the consumer's rule lists an allowed version.
 func (c chooser) withReturning(consumer *Consumer, use Use, s situation) situation {
 	if use.Newest(c.Now.listed(consumer, use)) != "" || consumer.hasCallers {
 		return s
@@ -31,9 +32,9 @@ func (c chooser) withReturning(consumer *Consumer, use Use, s situation) situati
 	return s
 }
 
-// findMovedBlocks returns the former directory of each module that exactly one directory loses, and exactly one gains. A team splits a
-// state in that way, and its resources have been applied with the version of the former directory. A copy of prod removes nothing, so it
-// never gets dev's version.
+// findMovedBlocks finds the modules that exactly one directory stops calling, and exactly one starts to call. It maps the new directory and
+// the source to the former consumer. A team splits a state in that way, and its resources have been applied with the version of the former
+// directory. A copy of prod removes nothing, so it never gets dev's version.
 func findMovedBlocks(in Input, l libraries) map[place]*Consumer {
 	losers, winners := map[string][]*Consumer{}, map[string][]*Consumer{} // by source
 	for _, c := range except(filter(in.Consumers, (*Consumer).isGathered), l.isCalled) {
@@ -67,7 +68,8 @@ func (s *State) lostModules(c *Consumer) tfversions.Blocks {
 	return s.Book[c.LockDir()].All().Where(func(b tfversions.Block) bool { return b.Kind == Module && b.IsCurrent() && !isCalled[b.Source] })
 }
 
-// formerHome returns the directory from which the module block that leads to a call has moved, or nil.
+// formerHome returns the directory from which a call has moved to the consumer in this run, or nil. For a nested call, it looks at the
+// workspace's module block that leads to the call.
 func (c chooser) formerHome(consumer *Consumer, call config.RemoteCall) *Consumer {
 	if len(c.moved) == 0 {
 		return nil
@@ -78,10 +80,13 @@ func (c chooser) formerHome(consumer *Consumer, call config.RemoteCall) *Consume
 	return c.moved[place{consumer.LockDir(), sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Package}]
 }
 
-// usage has the distinct pairs of a constraint and a version that deployed directories have, by source. A Git ref has commits.
+// usage has, by source, the distinct pairs of a constraint and a version that the consumers other than called libraries have. For a Git
+// ref, the versions are commits.
 type usage map[string][]Entry
 
-// findUsage reads the records. A .terraform.lock.hcl alone does not count: at the first lock, a directory without one has run the newest.
+// findUsage returns the constraints and versions that the consumers have in their records or lists, including the directories outside a
+// sparse checkout. It skips called libraries. A version that is only in a .terraform.lock.hcl is left out: at the first lock, a directory
+// without such a file has run the newest version instead.
 func findUsage(in Input, l libraries) usage {
 	u := usage{}
 	add := func(r Requirement, version string) {
@@ -93,7 +98,7 @@ func findUsage(in Input, l libraries) usage {
 		for _, use := range c.beforeRun().required(in.Now.Tool) {
 			add(use.Requirement, use.Newest(in.Now.pinned(c, use)))
 		}
-		for _, b := range in.Now.Book[c.LockDir()].All() { // also those of a directory that cannot be read, whose constraints are unknown
+		for _, b := range in.Now.Book[c.LockDir()].All() { // this covers an unreadable directory, whose constraints are unknown
 			if b.State == tfversions.Required {
 				add(Requirement{b.Kind, b.Source, b.Version}, b.Version)
 			}
@@ -105,13 +110,14 @@ func findUsage(in Input, l libraries) usage {
 	return u
 }
 
-// OldestInUse returns a function that gives the oldest version which the directories use for a constraint, or "".
+// OldestInUse returns a function that gives the oldest version which the directories use for a requirement's constraint, or "".
 func OldestInUse(in Input) func(Requirement) string {
 	in.Consumers = ownConsumers(in)
 	return findUsage(in, findLibraries(in)).oldestFor
 }
 
-// oldestFor returns the oldest version that others use for a constraint, or else for a part of its conditions. It may be "".
+// oldestFor returns the oldest allowed version that any directory uses with the same constraint as r. Failing that, it considers the
+// constraints that consist of some of r's conditions. It returns "" if there is none.
 func (u usage) oldestFor(r Requirement) string {
 	alike := filter(u[r.Source], func(e Entry) bool { return r.includes(e.Constraint) && r.Allows(e.Version) })
 	if alike = prefer(alike, func(e Entry) bool { return e.Constraint == r.Constraint }); len(alike) == 0 {
@@ -120,8 +126,9 @@ func (u usage) oldestFor(r Requirement) string {
 	return slices.MinFunc(versionsOf(alike)[r.Source], compareVersions)
 }
 
-// withOthers adds the versions that a use may take from other directories. The oldest one for its constraint comes first, because a newer
-// one may be dev's trial.
+// withOthers sets s.workspace to the versions that a use may take from other directories if it has no allowed version of its own. A new use
+// gets the oldest version that others use for its constraint, because a newer one may be dev's trial. If a constraint excludes the use's
+// former version, it is offered only newer versions, unless the constraint is exact.
 func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation {
 	s.workspace = c.locked[use.Source]
 	if c.HandWritten || use.Newest(s.pinned) != "" {
@@ -148,15 +155,16 @@ func (c chooser) withOthers(consumer *Consumer, use Use, s situation) situation 
 	return s
 }
 
-// GiveUpRecalled notes the recalled or installed versions of a plan that a registry denies or verifying refuses, and reports whether there
-// are any. The next plan chooses as if the directory had never had them. A failure that may pass, such as a timeout, still stops the run.
+// GiveUpRecalled gives up each version that a plan has restored from a removed block or from .terraform, if a registry denies it or
+// verifying refuses it. It forgets that failure, and reports whether it has given up any version. The next plan chooses as if the directory
+// had never had the version. A failure that may pass, such as a timeout, still fails the run.
 func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
 	before := len(c.unrecalled)
 	for _, f := range slices.Concat(c.FailedQueries, failures) {
 		isRecalled := func(use Use) bool { return (use.IsRecalled || use.IsInstalled()) && use.Version == f.Version }
 		hasIt := func(consumer *Consumer) bool {
 			uses := slices.Clip(p.Versions[consumer])
-			for _, call := range consumer.Config.Calls { // a plan has no use for a call that has failed
+			for _, call := range consumer.Config.Calls { // p.Versions lacks the calls that could not be resolved
 				if call.Found == nil {
 					uses = append(uses, c.chooserFor(p).chooseCall(consumer, call))
 				}
@@ -174,7 +182,7 @@ func (c *Catalog) GiveUpRecalled(p *Plan, failures []Failure) bool {
 	return len(c.unrecalled) > before
 }
 
-// NotRecalled returns a warning for each version that GiveUpRecalled has noted.
+// NotRecalled returns a warning for each earlier version that a directory does not get back, because GiveUpRecalled has given it up.
 func (p *Plan) NotRecalled() (warnings []string) {
 	for r, err := range p.answers.unrecalled {
 		warnings = append(warnings, fmt.Sprintf(

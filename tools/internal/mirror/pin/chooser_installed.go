@@ -15,12 +15,12 @@ import (
 // InstalledModule is a remote module that a plain init has installed in a directory.
 type InstalledModule struct {
 	Address string // such as module.app.module.net
-	Source  string // its package
-	Version string // the commit for a Git ref that may move. Empty if that is unknown: of several copies, init clones only the first
+	Source  string // the normalized source, without a subdirectory
+	Version string // or the commit of a Git ref that may move. Empty if unknown: of several copies, init clones only the first
 }
 
-// addressesOf returns the addresses of the workspace's block that leads to a call. A local module is read once, however often it is
-// called, but init installs its calls under each address.
+// addressesOf returns all addresses, such as module.a.module.net and module.b.module.net, of the workspace's module block that leads to a
+// call. A local module is read once, however often it is called, but init installs its calls under each address.
 func (c *Consumer) addressesOf(call config.RemoteCall) []string {
 	addresses, local := []string{call.Address}, slices.Concat(c.Config.Local, c.Config.InSource)
 	slices.SortStableFunc(local, func(a, b config.Call) int { return len(b.Address) - len(a.Address) }) // inner calls first
@@ -36,12 +36,14 @@ func (c *Consumer) addressesOf(call config.RemoteCall) []string {
 	return addresses
 }
 
-// isBelow reports whether an address is inside the module of another. The source of a unit has no address, and contains all.
+// isBelow reports whether a module address is inside the module at parent. An empty parent is the source of a unit, which contains every
+// address.
 func isBelow(address, parent string) bool {
 	return parent == "" || strings.HasPrefix(address, parent+".")
 }
 
-// installedFor returns the copies of a package that init may have installed for a call. Facts do not name the calls in a remote module.
+// installedFor returns the copies of the package source that init may have installed for a call. A direct call matches by its address. A
+// nested call matches every copy below the module block that leads to it, because facts do not name the calls in a remote module.
 func (in Input) installedFor(c *Consumer, call config.RemoteCall, source string) []InstalledModule {
 	all := filter(in.Installed[c.LockDir()], func(m InstalledModule) bool { return m.Source == source })
 	if len(all) == 0 {
@@ -55,8 +57,9 @@ func (in Input) installedFor(c *Consumer, call config.RemoteCall, source string)
 	})
 }
 
-// InstalledVersions returns the versions that init has installed for the call of a use. Its constraint need not allow them. Calls with
-// one site share a block, as do nested calls with one constraint, so the result has the versions of all those calls.
+// InstalledVersions returns the versions that init has installed for the call of a use, whether or not its constraint allows them. The
+// result includes the versions of all calls that share the use's block: calls with the same site, and nested calls with the same
+// constraint.
 func (in Input) InstalledVersions(c *Consumer, use Use) []string {
 	if len(in.Installed[c.LockDir()]) == 0 {
 		return nil
@@ -70,8 +73,9 @@ func (in Input) InstalledVersions(c *Consumer, use Use) []string {
 	return xslices.Map(copies, func(m InstalledModule) string { return m.Version })
 }
 
-// InstalledCommits returns the distinct commits that init has cloned of a Git ref, apart from those of deleted calls. The result does not
-// depend on the nested calls, which depend on the chosen commit.
+// InstalledCommits returns the distinct commits of a Git ref that init has cloned for a directory's module blocks, or inside their modules.
+// It ignores the copies of deleted blocks. It does not look at the directory's nested calls, because those depend on the commit that is
+// chosen.
 func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
 	if len(in.Installed[c.LockDir()]) == 0 {
 		return nil
@@ -86,7 +90,7 @@ func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
 	return commits
 }
 
-// keptInstalled returns Plan.KeptInstalled.
+// keptInstalled returns, by consumer, the uses of the registry module calls that keep the version which init has installed.
 func (c chooser) keptInstalled() Versions {
 	kept := Versions{}
 	for _, consumer := range filter(c.Consumers, (*Consumer).hasConfig) {
@@ -98,7 +102,8 @@ func (c chooser) keptInstalled() Versions {
 	return kept
 }
 
-// keptVersions returns the installed versions that a call of a registry module may keep.
+// keptVersions returns the versions that init has installed for a call of a registry module, except those that cannot be locked. It returns
+// nil for a library whose installed modules were never deployed; see libraries.hasStrayModules.
 func (c chooser) keptVersions(consumer *Consumer, use Use) []string {
 	if c.libraries.hasStrayModules[consumer] {
 		return nil
@@ -108,8 +113,9 @@ func (c chooser) keptVersions(consumer *Consumer, use Use) []string {
 	})
 }
 
-// keepCommit gives a directory the commit that init has installed of a branch. A directory has one commit, so it gets the tip if its calls
-// have several. It also does if a call is not installed from that branch, or is the source of a unit: plain tools would give it the tip.
+// keepCommit returns the commit of a branch that init has installed in a directory, provided that the branch's first-parent history has it.
+// Otherwise it returns the tip. A directory has one commit, so it also gets the tip if its calls have several installed. And it does if a
+// call is not installed from that branch, or is the source of a unit: plain tools would give that call the tip.
 func (c chooser) keepCommit(consumer *Consumer, q branchQuestion, installed []string) commitChoice {
 	lacksCopy := func(call config.RemoteCall) bool {
 		return !call.IsNested && branchOf(call.Source, c.Now.Tool) == q.branch && len(c.installedFor(consumer, call, q.branch)) == 0
@@ -127,8 +133,8 @@ func (c chooser) keepCommit(consumer *Consumer, q branchQuestion, installed []st
 // IsInstalled reports whether a call keeps the version that init has installed.
 func (use Use) IsInstalled() bool { return use.Kind == Module && use.origin == Untracked }
 
-// awaitsInstalled reports whether a directory with installed modules has a call that this run has failed to lock, as during an outage. It
-// gets no record yet, because the next run would then ignore those modules.
+// awaitsInstalled reports whether a directory with installed modules has a call that this run has failed to lock, as during an outage. Such
+// a directory gets no record yet, because with a record the next run would ignore its installed modules.
 func (p *Plan) awaitsInstalled(c *Consumer) bool {
 	return len(p.Installed[c.LockDir()]) > 0 && slices.ContainsFunc(c.Config.Calls, func(call config.RemoteCall) bool {
 		return call.Found == nil && p.answers.hasFailure(packageOfCall(call.Source, p.Now.Tool))

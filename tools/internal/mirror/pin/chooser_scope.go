@@ -6,7 +6,9 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
-// rootFlags implements module.Options.RootFlags, for the advice in an error about one version or commit of a module.
+// rootFlags returns the --root flags that limit an upgrade to the consumers that get one version or commit of a module. name is that
+// package's name in the facts. Unless subdir is empty, a consumer must also call that subdirectory. It implements module.Options.RootFlags,
+// for the advice in errors.
 func (c chooser) rootFlags(name, subdir string) []string {
 	source := fact.ParseKey(fact.ModulePackageKey(name)).Source
 	isAffected := func(call config.RemoteCall, locked string) bool {
