@@ -46,7 +46,8 @@ func (p *Plan) SelectedDirectories() map[string]bool {
 // ErrPartlySelected refuses --prune for only some root modules of a directory.
 var ErrPartlySelected = errors.New("--prune applies to whole directories, and --root selects only some root modules")
 
-// CheckPrune fails if --root selects a directory only in part, so that SelectedDirectories would leave it out.
+// CheckPrune fails with ErrPartlySelected if --root selects only some root modules of a directory, because --prune would skip that
+// directory. The error lists the missing --root flags.
 func (p *Plan) CheckPrune() error {
 	var dirs, flags []string
 	isWhole := p.SelectedDirectories()
@@ -71,7 +72,8 @@ func (p *Plan) CheckPrune() error {
 		ErrPartlySelected, printable.Few(dirs), shell.Words(slices.Compact(flags)...))
 }
 
-// nextBook returns the records that hold the chosen versions.
+// nextBook returns the record that each directory is to have after the run, with its chosen versions and the providers in kept. Empty
+// records are omitted.
 func (p *Plan) nextBook(kept []StateProvider, o MirrorOptions) tfversions.Book {
 	isUnread := func(c *Consumer) bool {
 		return !c.IsValid() || c.Config.HasUnresolved() && p.Now.Book[c.LockDir()] == nil
@@ -113,11 +115,15 @@ type recordWriter struct {
 	consumers []*Consumer
 	kept      tfversions.Blocks
 
-	// mayBeMoved says that some directory cannot be read. It may be where a module block or a whole directory has gone, so their blocks stay
-	// current until the run that can tell.
+	// mayBeMoved says that some directory cannot be read. A vanished module call or directory may have moved there, so its blocks stay
+	// current until a run can read all directories.
 	mayBeMoved bool
 }
 
+// record returns the directory's next record: the chosen versions, the providers kept for its state, and the old blocks that stay.
+//
+// A directory that is not checked out, or may have moved to an unreadable directory, keeps its old record. The result is nil while the
+// directory's installed modules cannot be locked; see Plan.awaitsInstalled.
 func (w *recordWriter) record() *tfversions.Record {
 	if len(w.consumers) == 0 && (w.Absent[w.dir] || w.Gone[w.dir] && w.mayBeMoved && !w.IsDeleted(w.dir)) {
 		return w.old
@@ -151,7 +157,8 @@ func (w *recordWriter) record() *tfversions.Record {
 	return r
 }
 
-// addProvider puts the block of a unit into its own part, if the module in the unit's directory has another version.
+// addProvider adds a provider's block to r.Blocks, unless r.Blocks has that provider already. A second, different version goes to r.Unit,
+// because a unit may differ from the module in its directory.
 func addProvider(r *tfversions.Record, b tfversions.Block) {
 	switch own := r.Blocks.Of(b.Source); {
 	case len(own) == 0:
@@ -161,13 +168,14 @@ func addProvider(r *tfversions.Record, b tfversions.Block) {
 	}
 }
 
-// completeConsumers leaves each root only the sources in which it differs from its directory.
+// completeConsumers finishes r.Targets, the sections of the directory's roots. It carries over the old blocks that stay, adds sections for
+// the roots that are gone, and leaves each section only the sources in which the root differs from its directory.
 func (w *recordWriter) completeConsumers(r *tfversions.Record) {
 	for name, old := range w.old.Targets {
 		switch isPresent := slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.section() == name && !c.follows() }); {
 		case isPresent, w.isIncomplete():
 			r.Targets[name] = w.withLeftovers(r.Targets[name], old)
-		case w.HasUnread, len(w.Absent) > 0: // its rule may only be out of sight
+		case w.HasUnread, len(w.Absent) > 0: // the root's rule may be in a BUILD file that is unreadable or not checked out
 			r.Targets[name] = old
 		}
 	}
@@ -185,8 +193,8 @@ func (w *recordWriter) completeConsumers(r *tfversions.Record) {
 	}
 }
 
-// goneRoots returns the sections of the roots that sync may generate again, or that --moved may name. Without any rule in the directory,
-// that may be each of the stored ones.
+// goneRoots returns the section names of the directory's roots that have no rule, but that sync may generate again or --moved may name. If
+// the directory has no rule at all and is not pruned, every stored section counts. A section that a present root continues is left out.
 func (w *recordWriter) goneRoots() (names []string) {
 	if len(w.consumers) == 0 {
 		return nil
@@ -199,7 +207,8 @@ func (w *recordWriter) goneRoots() (names []string) {
 	})
 }
 
-// ofGoneRoot returns the versions that a root has had, marked as removed, unless the next blocks of its directory have them.
+// ofGoneRoot returns the blocks for the section of a root that is gone, all marked as removed: the blocks of its old section, and the
+// versions that it shared with its directory and that the directory's next blocks replace.
 func (w *recordWriter) ofGoneRoot(name string, next tfversions.Blocks) tfversions.Blocks {
 	own := w.old.Targets[name]
 	blocks := slices.Concat(own, w.old.Blocks.Where(func(b tfversions.Block) bool {
@@ -214,6 +223,7 @@ func (w *recordWriter) ofGoneRoot(name string, next tfversions.Blocks) tfversion
 	return blocks
 }
 
+// isIncomplete reports whether any consumer of the directory may need more than was chosen for it, as after an error in its configuration.
 func (w *recordWriter) isIncomplete() bool {
 	return slices.ContainsFunc(w.consumers, w.Versions.IsIncomplete)
 }
@@ -225,7 +235,8 @@ func (w *recordWriter) hasIncompleteUnit() bool {
 	})
 }
 
-// chosen returns a block for each use of a consumer, and for each of its calls outside registries.
+// chosen returns a block for each version chosen for a consumer, and for each of its resolved calls outside registries. It returns nil for
+// an invalid consumer, and for a root that uses the versions of its directory.
 func (w *recordWriter) chosen(c *Consumer) (blocks tfversions.Blocks) {
 	if !c.IsValid() || c.follows() {
 		return nil
@@ -244,7 +255,9 @@ func (w *recordWriter) chosen(c *Consumer) (blocks tfversions.Blocks) {
 	return blocks
 }
 
-// withLocalCalls records what State.losesLocalCopy needs. A shared module has applied nothing.
+// withLocalCalls adds the sites of the directory's local module calls to the block of a Git ref that may move. With those sites,
+// State.losesLocalCopy later notices a call that switches from a local copy to the ref. A shared module gets no sites, because it has
+// applied nothing.
 func (w *recordWriter) withLocalCalls(b tfversions.Block) tfversions.Block {
 	if b.Version != "" && !hasVersions(b.Source) && len(w.consumers) > 0 && !slices.ContainsFunc(w.consumers, (*Consumer).FollowsCallers) {
 		b.LocalCalls = w.consumers[0].localSites()
@@ -252,8 +265,9 @@ func (w *recordWriter) withLocalCalls(b tfversions.Block) tfversions.Block {
 	return b
 }
 
-// withLeftovers adds the former blocks that nothing has replaced. They stay as they are while a part of the directory is unknown.
-// Otherwise the versions that may return are marked as removed.
+// withLeftovers returns the chosen blocks, and the old blocks that stay because no chosen block replaces them. While a part of the
+// directory is unknown, those old blocks stay unchanged. Otherwise a version that may return (see mayReturn) stays marked as removed, and
+// the rest are dropped.
 func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.Blocks {
 	all := slices.Clone(chosen)
 	for _, b := range old {
@@ -267,7 +281,7 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 			all = append(all, b)
 		case w.mayBeMoved && w.mayReturn(b) && len(now) == 0:
 			all = append(all, b)
-		case !hasVersions(b.Source): // until a call of the branch returns, the directory may apply newer code from a tag or a copy
+		case !hasVersions(b.Source): // dropped: before it calls the branch again, the directory may apply newer code from a tag or a copy
 		case w.mayReturn(b) && (len(now) == 0 || hasOwnCall):
 			b.State, b.Rival = tfversions.Removed, ""
 			all = append(all, b)
@@ -279,8 +293,11 @@ func (w *recordWriter) withLeftovers(chosen, old tfversions.Blocks) tfversions.B
 // isBlockSite reports whether a site names a module block, and is not the constraint of a nested call.
 func isBlockSite(site string) bool { return strings.HasPrefix(path.Base(site), "module.") }
 
-// mayReturn reports whether a block that nothing requires stays as a removed one. That lasts until the directory's next upgrade. A provider
-// stays only with a unit that its stack file no longer generates, because a directory keeps its providers for the state.
+// mayReturn reports whether a block that nothing requires stays in the record, marked as removed, so that a restored call gets its version
+// back. Such a block lasts until --prune or the directory's next upgrade.
+//
+// A provider's block stays in this way only for a unit that its stack file has stopped generating. Other directories keep their providers
+// for the state instead.
 func (w *recordWriter) mayReturn(b tfversions.Block) bool {
 	isUpgraded := func(c *Consumer) bool {
 		return w.Upgrade.names(b.Source) && w.Upgrade.Selects(c) || len(w.Versions[c].upgraded()) > 0
@@ -293,7 +310,7 @@ func (w *recordWriter) mayReturn(b tfversions.Block) bool {
 	case w.Gone[w.dir]:
 		return w.old.Role == tfversions.GeneratedUnit && !w.IsDeleted(w.dir) && !isUpgraded(&Consumer{Dir: w.dir})
 	}
-	// A unit that requires nothing has no consumer, and no longer counts as one if others include it.
+	// A unit that requires nothing has no consumer. If other units include its file, it is missing from w.Units too.
 	return b.Kind == Module && (w.Units[w.dir] || !b.IsCurrent()) && !isUpgraded(&Consumer{Dir: w.dir})
 }
 
@@ -304,7 +321,7 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 	for dir, r := range next {
 		old := cmp.Or(p.Now.Book[dir], &tfversions.Record{})
 		isOutdated := r.IsUnlocked && !old.IsUnlocked || differ(old.Blocks, r.Blocks) || differ(old.Unit, r.Unit)
-		for name := range old.Targets { // a run would obey one that no root explains
+		for name := range old.Targets { // Terraform would get the versions of a stale section, even if no root explains it
 			isOutdated = isOutdated || differ(old.Targets[name], r.Targets[name])
 		}
 		for name := range r.Targets {
@@ -328,13 +345,15 @@ func (p *Plan) OutdatedRecords(next tfversions.Book) []string {
 	return slices.Compact(slices.Sorted(slices.Values(dirs)))
 }
 
-// finds reports whether a run finds the chosen version of a use in the record.
+// finds reports whether a plain lookup in the stored record, as with_mirror makes it, gives a use exactly its chosen version. It is true
+// for a use without a version.
 func (s *State) finds(c *Consumer, use Use) bool {
 	found := s.blocksOf(c, use).Find(use.Source, use.Call.Site, use.joint.Allows)
 	return use.Version == "" || len(found) == 1 && found[0].IsCurrent() && found[0].Version == use.Version
 }
 
-// differ reports whether the next blocks have a version that the stored ones lack, or no longer require a stored one.
+// differ reports whether next requires or keeps a version that has no current block in stored, or stored requires a version that next does
+// not require. Removed blocks are ignored.
 func differ(stored, next tfversions.Blocks) bool {
 	lacks := func(all tfversions.Blocks, limit tfversions.State) func(tfversions.Block) bool {
 		return func(b tfversions.Block) bool {
@@ -346,7 +365,8 @@ func differ(stored, next tfversions.Blocks) bool {
 	return slices.ContainsFunc(next, lacks(stored, tfversions.Kept)) || slices.ContainsFunc(stored, lacks(next, tfversions.Required))
 }
 
-// FitsFormerLock reports whether a mirror_json in the former format still serves every directory, so that it passes the check as it is.
+// FitsFormerLock reports whether a mirror_json in the former format already gives every directory its chosen versions and commits. Such a
+// file passes the check without being migrated.
 func (p *Plan) FitsFormerLock() bool {
 	mirrored := versionsOf(p.survey.entries)
 	for _, c := range filter(p.Consumers, (*Consumer).IsValid) {

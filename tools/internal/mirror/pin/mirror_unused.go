@@ -11,10 +11,11 @@ import (
 // release is a version of a source. The versions of a Git repository are its refs, whichever commits they have.
 type release struct {
 	source, version string
-	subdir          string // that a line calls
+	subdir          string // the module's subdirectory, if the release comes from a line of mirror_json
 }
 
-// newRelease takes the source and version of a block.
+// newRelease returns the release for the source and version of a block. Outside registries, the release's source is the repository, and its
+// version is the whole source with its ref.
 func newRelease(source, version string) release {
 	if hasVersions(source) {
 		return release{source: source, version: version}
@@ -22,6 +23,7 @@ func newRelease(source, version string) release {
 	return release{source: withoutQuery(source), version: source}
 }
 
+// releaseOf returns the release that a line of mirror_json locks, with a module's subdirectory.
 func (f Files) releaseOf(pkg mirrorjson.Package) release {
 	locked := f.lockedBy(pkg)
 	r := newRelease(locked.Source, locked.Constraint)
@@ -31,11 +33,12 @@ func (f Files) releaseOf(pkg mirrorjson.Package) release {
 	return r
 }
 
-// isSteadyTag reports whether a package outside registries can stay unused without failing a command.
+// isSteadyTag reports whether a source is a Git tag, or another ref that does not look like a branch, whose content this run does not
+// replace. Only such a package outside registries can stay unused in mirror_json without failing a command.
 //
-// A branch's commit cannot. After a force push, or once a merged branch is deleted, a bundle could not download it. An upgrade also gives
-// its name to the tip, so it would need a new lock file entry, which a check has to verify. Neither can a tag such as v1 in a run that
-// takes its present content, because a check refuses that change.
+// A branch's commit cannot stay. After a force push, or once a merged branch is deleted, a bundle could not download it. An upgrade also
+// gives the branch's plain name to the tip, so the old commit would need a new lock file entry, which a check has to verify. A tag such as
+// v1 cannot stay in a run that upgrades it to its present content, because a check refuses that change.
 func (p *Plan) isSteadyTag(source string) bool {
 	s := sourceOf(sourceQuestion{source, p.Now.Tool})
 	return s.IsGit() && !s.LooksLikeBranch() && !p.Upgrade.replaces(Module, source, p.Now.Tool)
@@ -47,6 +50,7 @@ type sourceHistory struct {
 	isCalled            map[release]bool // the subdirectories that are needed after the run, without a version
 }
 
+// historyOfSources collects each source's versions from the stored mirror_json, the stored records and m.Book, for staysUnused.
 func (p *Plan) historyOfSources(m Mirror) sourceHistory {
 	h := sourceHistory{stored: versionSets{}, before: versionsIn(p.Now.Book), now: versionsIn(m.Book), isCalled: map[release]bool{}}
 	for _, pkg := range p.Now.MirrorJSON.Packages {
@@ -60,7 +64,7 @@ func (p *Plan) historyOfSources(m Mirror) sourceHistory {
 	return h
 }
 
-// versionsIn returns those of all current blocks.
+// versionsIn returns the versions of all current blocks in a book, by source. The versions of a Git repository are its refs.
 func versionsIn(book tfversions.Book) versionSets {
 	versions := versionSets{}
 	for _, record := range book {
@@ -72,7 +76,8 @@ func versionsIn(book tfversions.Book) versionSets {
 	return versions
 }
 
-// staysUnused decides on a stored line that nothing needs.
+// staysUnused reports whether a line of mirror_json that nothing needs is kept. A version stays in the run that replaces it, and then until
+// the versions of its source change again. If nothing uses the source at all, a provider's line stays, and a module's line goes.
 func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 	before, now := h.before[r.source], h.now[r.source]
 	switch {

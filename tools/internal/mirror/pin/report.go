@@ -22,12 +22,13 @@ type Report struct {
 	locked   versionSets
 }
 
-// HasStaleLists reports whether the lists of any consumer have another version than it uses.
+// HasStaleLists reports whether any rule's list has to be rewritten: it has a source without the chosen version or commit, or a use has got
+// its version back from a removed block.
 func (rp Report) HasStaleLists() bool {
 	return slices.ContainsFunc(rp.Consumers, func(c *Consumer) bool {
 		return len(rp.staleBranches(c)) > 0 || c.Listed && slices.ContainsFunc(rp.Versions[c], func(use Use) bool {
 			listed := rp.Now.listed(c, use)
-			if use.IsRecalled { // once its block is current again, sync cannot tell that it has been away
+			if use.IsRecalled { // once the block is current again, a later sync cannot tell that the use was removed
 				return true
 			}
 			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
@@ -35,7 +36,8 @@ func (rp Report) HasStaleLists() bool {
 	})
 }
 
-// staleBranches returns the packages of Git branches that a consumer calls and its list lacks, each by the package that is listed instead.
+// staleBranches finds the Git branches that a consumer's rule lists under another package name than the consumer calls, as with another
+// commit. It maps each listed name to the called name.
 func (rp Report) staleBranches(c *Consumer) map[string]string {
 	if !c.Listed || !c.IsValid() {
 		return nil
@@ -51,8 +53,8 @@ func (rp Report) staleBranches(c *Consumer) map[string]string {
 	return stale
 }
 
-// ResetLists returns a warning for each version that lists have against their records, and lose. Someone has edited the list, or has
-// restored the record, and the two look alike.
+// ResetLists returns a warning for each version or commit in rules' lists that differs from the record, and that this run replaces. Either
+// the list was edited or the record was restored, and the two cases look alike.
 func (rp Report) ResetLists() (warnings []string) {
 	type reset struct{ source, listed, recorded string }
 	holders := map[reset][]string{} // labels
@@ -85,7 +87,8 @@ func (rp Report) ResetLists() (warnings []string) {
 	return warnings
 }
 
-// Missing returns the provider entries that the consumers need and the mirror lacks.
+// Missing returns the sorted provider entries, such as acme/widget:1.0.0, that the mirror cannot supply (see canMirror). It looks at what
+// units and generated rules need, and at retained, which has the entries that only states need.
 func (rp Report) Missing(retained []string) (missing []string) {
 	for _, c := range filter(rp.Consumers, func(c *Consumer) bool { return c.IsGenerated }) {
 		for _, use := range rp.Versions[c] {
@@ -103,6 +106,8 @@ func (rp Report) Missing(retained []string) (missing []string) {
 	return slices.Compact(missing)
 }
 
+// canMirror reports whether the mirror will have a version of a provider. A hand-written mirror must have locked it already, while a
+// generated mirror takes any version that is not empty.
 func (rp Report) canMirror(source, version string) bool {
 	if rp.HandWritten {
 		return rp.locked.has(source, version)
@@ -110,7 +115,8 @@ func (rp Report) canMirror(source, version string) bool {
 	return version != ""
 }
 
-// EditedRequirements describes the requirements of some directories for which their records have no allowed version.
+// EditedRequirements returns sorted lines such as "prod/main.tf: requires acme/widget ~> 2.0", for the requirements in dirs that have no
+// allowed version in their records.
 func (rp Report) EditedRequirements(dirs []string) (lines []string) {
 	add := func(file, source, constraint string) {
 		lines = append(lines, strings.TrimSpace(file+": requires "+module.Shown(Short(source, rp.Now.Tool))+" "+constraint))
@@ -139,7 +145,7 @@ type FirstPin struct {
 	Root        string   `json:"root"`
 	Source      string   `json:"source"`
 	Version     string   `json:"version"`
-	IsInherited bool     `json:"inherited"`        // from its module
+	IsInherited bool     `json:"inherited"`        // Version is that of the root's module
 	Others      []string `json:"others"`           // the locked versions that its constraints allow too
 	Former      string   `json:"former,omitempty"` // the version that it had in the last commit, if that is another one
 
@@ -147,7 +153,7 @@ type FirstPin struct {
 	isRecalled, isInstalled bool
 }
 
-// Line describes the pin for people.
+// Line returns a sentence that says which version the root gets, where that version comes from, and which others it could have had.
 func (f FirstPin) Line(tool provider.Tool) string {
 	const lockFile = "its .terraform.lock.hcl"
 	origins := map[Origin]string{LockFile: lockFile, Untracked: lockFile, Inherited: "its module", Published: "the registry"}
@@ -170,8 +176,9 @@ func (f FirstPin) Line(tool provider.Tool) string {
 		f.Root, Short(f.Source, tool), f.Version, cmp.Or(origins[f.origin], "the repository"), strings.Join(notes, "; ")))
 }
 
-// FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
-// differ from what a new root had in the last commit. head returns that commit, or nil.
+// FirstPins returns the versions that roots without a pin get, where a user might expect another version. That is so if the root borrows
+// one of several allowed locked versions, had another version in the last commit, or takes the version from a removed block or its last
+// init. head returns the last commit, or nil.
 func (rp Report) FirstPins(head func() *State) []FirstPin {
 	all := []FirstPin{}
 	for _, c := range filter(rp.Consumers, (*Consumer).hasState) {
@@ -181,7 +188,7 @@ func (rp Report) FirstPins(head func() *State) []FirstPin {
 			if isNewRoot && head() != nil && head().knowsRule(c) {
 				former = head().pinned(c, use)
 			}
-			// A lock file gives a root that returns an old version that it never had.
+			// A restored root has no pin, but its directory's lock file may supply use.Old, although the root never had that version.
 			hasReturned := len(former) > 0 && use.Old == use.Version
 			if !use.isFirst() && !use.IsRecalled && !hasReturned {
 				continue
@@ -195,7 +202,7 @@ func (rp Report) FirstPins(head func() *State) []FirstPin {
 	return all
 }
 
-// firstPin describes a use that had no version.
+// firstPin returns the FirstPin for a use that had no version. former has the versions that the root had in the last commit.
 func (rp Report) firstPin(c *Consumer, use Use, former []string) FirstPin {
 	first := FirstPin{
 		Root: c.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,

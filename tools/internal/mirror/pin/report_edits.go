@@ -21,13 +21,15 @@ type callHistory struct {
 	consumer *Consumer
 }
 
-// mayHideEdit reports whether the directory's blocks have changed, and have several versions of a call's module, before or after.
+// mayHideEdit reports whether the blocks alone may not show an edit of a call: the directory's record has changed, and has several versions
+// or refs of the call's module, before or after the run.
 func (h callHistory) mayHideEdit(call config.RemoteCall) bool {
 	dir := h.consumer.LockDir()
 	return len(h.blocks(h.from, call))+len(h.blocks(h.to, call)) > 2 && !h.from.Book[dir].Parts().Equal(h.to.Book[dir].Parts())
 }
 
-// leftBlock returns the block that a call had before its source or constraint was edited.
+// leftBlock returns the baseline's block that a call had before its source or constraint was edited. ok is false if the call is unedited,
+// if its former block is unknown, or if the blocks cannot hide an edit anyway.
 func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok bool) {
 	if !h.mayHideEdit(call) {
 		return b, false
@@ -38,7 +40,8 @@ func (h callHistory) leftBlock(call config.RemoteCall) (b tfversions.Block, ok b
 	return b, false
 }
 
-// leftVersions returns the versions that edited calls had, of those that share the site of a use.
+// leftVersions returns the versions that the edited calls at the site of a module's use had in the baseline. uses are all uses of the
+// consumer.
 func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
 	if use.Kind != Module || !h.mayHideEdit(use.Call) { // searching the uses for each use would make every lock quadratic
 		return nil
@@ -51,7 +54,7 @@ func (h callHistory) leftVersions(use Use, uses Uses) (versions []string) {
 	return versions
 }
 
-// blocks returns the current blocks of a call's module, for all its versions or refs.
+// blocks returns the current blocks that the consumer has in s for the module of a call, with all its versions or refs.
 func (h callHistory) blocks(s *State, call config.RemoteCall) tfversions.Blocks {
 	source := h.sourceOf(call.Source).Package
 	all := s.Book[h.consumer.LockDir()].All()
@@ -61,7 +64,8 @@ func (h callHistory) blocks(s *State, call config.RemoteCall) tfversions.Blocks 
 	return all.Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Repository() == withoutQuery(source) })
 }
 
-// blockFor returns the baseline's block for a call with other arguments.
+// blockFor returns the baseline's block that a call would get if it had the source and constraint of m. ok is false unless exactly one
+// block fits.
 func (h callHistory) blockFor(call config.RemoteCall, m fact.Module) (b tfversions.Block, ok bool) {
 	source, site := h.sourceOf(m.Source).Package, call.Site
 	if !isBlockSite(site) {
@@ -73,7 +77,8 @@ func (h callHistory) blockFor(call config.RemoteCall, m fact.Module) (b tfversio
 	return soleBlock(h.blocks(h.from, call).Find(source, site, allows))
 }
 
-// formerArguments returns the source and constraint that a call had.
+// formerArguments returns the source and constraint that a call had in the baseline: in the committed file, or for a nested call in the
+// facts of its parent's former version. ok is false if they are unknown, or if the blocks show that no edit of the call is pending.
 func (h callHistory) formerArguments(call config.RemoteCall) (m fact.Module, ok bool) {
 	if call.IsNested {
 		return h.formerNestedCall(call)
@@ -100,8 +105,8 @@ func (h callHistory) formerArguments(call config.RemoteCall) (m fact.Module, ok 
 	return m, !slices.ContainsFunc(had, isPresent) || !slices.ContainsFunc(has, isFormer)
 }
 
-// formerNestedCall compares the calls in the two versions of a call's parent. Facts do not name them, so an edit shows only if the parent
-// loses exactly one call of the module, and gains exactly one.
+// formerNestedCall returns the source and constraint that a nested call had in the former version of its parent module. Facts do not name
+// calls, so an edit is recognized only if the parent loses exactly one call of the module, and gains exactly one.
 func (h callHistory) formerNestedCall(call config.RemoteCall) (m fact.Module, ok bool) {
 	parent, ok := h.formerBlock(*call.Parent)
 	if !ok {
@@ -133,7 +138,7 @@ func (h callHistory) formerNestedCall(call config.RemoteCall) (m fact.Module, ok
 	return lost[0], true
 }
 
-// formerBlock returns the block that a call had, whether or not it was edited.
+// formerBlock returns the baseline's block of a call, whether or not the call was edited. It returns false unless exactly one block fits.
 func (h callHistory) formerBlock(call config.RemoteCall) (tfversions.Block, bool) {
 	if had := h.blocks(h.from, call); len(had) == 1 && len(h.blocks(h.to, call)) == 1 {
 		return soleBlock(had)
@@ -147,7 +152,8 @@ func (h callHistory) formerBlock(call config.RemoteCall) (tfversions.Block, bool
 	return h.blockFor(call, argumentsOf(call))
 }
 
-// namedBlock returns the baseline's block of a registry module that names the module block of a call.
+// namedBlock returns the baseline's block of a registry module whose Calls has the site of a call, such as module.net. It returns false
+// unless there is exactly one.
 func (h callHistory) namedBlock(call config.RemoteCall) (tfversions.Block, bool) {
 	isNamed := func(b tfversions.Block) bool {
 		return hasVersions(b.Source) && isBlockSite(call.Site) && b.Names(call.Site)
@@ -159,7 +165,7 @@ func (h callHistory) sourceOf(text string) module.Source {
 	return sourceOf(sourceQuestion{text, h.from.Tool})
 }
 
-// soleBlock returns the only block of a list, unless a conflict leaves its version open.
+// soleBlock returns the only block of a list. ok is false for any other length, and if a merge conflict leaves the block's version open.
 func soleBlock(all tfversions.Blocks) (b tfversions.Block, ok bool) {
 	if len(all) != 1 || all[0].Rival != "" {
 		return b, false

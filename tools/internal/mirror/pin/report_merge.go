@@ -9,7 +9,8 @@ import (
 
 // During a merge, the working tree has versions of both sides, so a report also compares the chosen versions with each side.
 
-// WithoutRepairs drops the changes of the working tree that only give a directory what it has in HEAD, if a merge is in progress.
+// WithoutRepairs returns changes without those that only give a directory back what it has in HEAD. Unless a merge is in progress, it
+// returns all changes.
 func (rp Report) WithoutRepairs(changes []resolution.Change, m Mirror, facts fact.Facts) []resolution.Change {
 	if !rp.Merge.isInProgress() || len(changes) == 0 {
 		return changes
@@ -40,10 +41,11 @@ func (rp Report) Disputed(m Mirror, facts fact.Facts) []resolution.Disputed {
 	})
 }
 
+// compareWithSide returns what every directory had in one commit of a merge, and what it gets from the mirror m.
 func (rp Report) compareWithSide(side *State, m Mirror, facts fact.Facts) resolution.Side {
 	before, after := rp.Resolutions(rp.Revision(side), m, facts)
 	return resolution.Side{Before: before, After: after}
 }
 
-// isDirectory reports whether the Root of a dependency is a directory, or a label or unit in one.
+// isDirectory reports whether the Root of a dependency is a directory, a label or a unit's file, rather than empty or MODULE.bazel.
 func isDirectory(root string) bool { return root != "" && root != resolution.Workspace }
