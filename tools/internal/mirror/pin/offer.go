@@ -42,7 +42,8 @@ func (in Input) upgradeOffer(use Use, current string, a Answers) offer {
 	return offer{version: newest, query: query, isKnown: isKnown}
 }
 
-// withOffer adds the offer of an upgrade to the situation of a use.
+// withOffer returns the situation of a use with what its upgrade offers: the version that --upgrade names, or else the query and the
+// registry's answer to it. It changes nothing if the use is not upgraded, or if a promotion has named its version.
 func (in Input) withOffer(s situation, use Use, a Answers) situation {
 	if isPromoted := s.named != ""; !s.isUpgraded || isPromoted {
 		return s
@@ -62,7 +63,8 @@ func (in Input) withOffer(s situation, use Use, a Answers) situation {
 	return s
 }
 
-// offerToEntry returns the offer to a hand-written entry. Without an upgrade, that is the newest release, which only a new entry selects.
+// offerToEntry returns the release that is offered to a hand-written entry. Without an upgrade, the offer is the newest allowed release,
+// which only an entry without a version selects.
 func (in Input) offerToEntry(e Entry, a Answers) offer {
 	o := offer{query: e.Requirement}
 	if in.Upgrade.namesEverywhere(e.Source) {

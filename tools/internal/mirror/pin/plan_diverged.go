@@ -10,9 +10,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// DivergedSources warns of each source without versions that the two sides of a merge have locked with different content, unless
-// directories have their own commits of it. Nothing orders the contents of an archive or a tag, and the callers of a hand-written entry
-// cannot leave its commit. So the lockfile that the user has kept decides.
+// DivergedSources returns a warning for each called module outside registries, such as an archive or a tag, that the two sides of a merge
+// have locked with different content. Nothing orders such contents, so the MODULE.bazel.lock that the user has kept decides.
+//
+// A branch gets no warning, because each directory has its own commit of it. The exception is a hand-written mirror, where callers cannot
+// leave the entry's commit.
 func (p *Plan) DivergedSources() (warnings []string) {
 	if p.Merge == nil {
 		return nil

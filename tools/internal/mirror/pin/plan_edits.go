@@ -21,7 +21,7 @@ func (p *Plan) CounterpartsOf(c *Consumer) []*Consumer {
 // Tested returns the versions that a promotion offers to a use, oldest first.
 func (p *Plan) Tested(c *Consumer, use Use) []string { return p.Upgrade.tested(c, use) }
 
-// SelectsAllOf reports whether --root selects every root module that a consumer stands for.
+// SelectsAllOf reports whether --root selects a root module, or a directory with all its root modules.
 func (p *Plan) SelectsAllOf(c *Consumer) bool {
 	if c.IsRoot {
 		return p.Upgrade.covers(c)
@@ -29,16 +29,17 @@ func (p *Plan) SelectsAllOf(c *Consumer) bool {
 	return p.Upgrade.selectsWhole(c)
 }
 
-// Objection is a reason for which an upgrade would have been held back, had the configuration not required it.
+// Objection is a reason against a version that an edit of the configuration requires. An ordinary upgrade would have been held back for it.
 type Objection struct {
 	Source string // of the provider, or the package that the consumer's own module block calls; empty if the cause is not known
 	Reason string
 	Err    error // if something has failed
 
-	IsOfCall bool // so only an edit of that module block can have caused it
+	IsOfCall bool // it concerns a module call, so only an edit of that module block can have caused it
 }
 
-// Objections returns those to what a verified plan gives a consumer. It takes any change for the result of an edit.
+// Objections returns the reasons against the versions and modules that a verified plan gives a consumer, such as a failed package or an
+// excluded release. It treats every change as the result of an edit. An invalid consumer gets one objection, with its errors.
 func (c *Catalog) Objections(p *Plan, verified fact.Facts, consumer *Consumer) (all []Objection) {
 	if !consumer.IsValid() {
 		return []Objection{{Reason: strings.Join(consumer.Config.Errors, "\n")}}
@@ -97,7 +98,7 @@ func (h holdFinder) isForcedDown(use Use) bool {
 	return !isIntended && compareVersions(use.Version, use.Old) < 0 && !use.Allows(use.Old)
 }
 
-// outermost returns the workspace's own call that leads to a call.
+// outermost returns the call in the workspace's own files that leads to a nested call. It returns any other call unchanged.
 func outermost(call config.RemoteCall) config.RemoteCall {
 	for call.Parent != nil {
 		call = *call.Parent

@@ -16,17 +16,20 @@ import (
 
 // A committed .terraform.lock.hcl comes before a directory's block. So if a bot edits only the block, locking puts the former version back.
 
-// ErrOverruledEdit stops a run that would do nothing but undo such an edit.
+// ErrOverruledEdit fails a run that would only undo an edit of locked.tfversions, because a committed .terraform.lock.hcl has the old
+// version.
 var ErrOverruledEdit = errors.New("a committed " + lockFileName + " overrules an edit of " + tfversions.FileName)
 
 // overruling is a provider whose version in a .terraform.lock.hcl replaces that of a block.
 type overruling struct{ source, inFile, inBlock string }
 
-// OverruledBlocks explains each version that a block loses to a committed .terraform.lock.hcl, with the command that gives it to both
-// files. It is silent about a file that has been upgraded, as by Dependabot.
+// OverruledBlocks returns the lines of a warning for each provider version in locked.tfversions that a committed .terraform.lock.hcl
+// overrules, with the command that selects that version in both files. It is silent about a .terraform.lock.hcl that has been upgraded, as
+// by Dependabot.
 //
-// It fails if no directory has locked the block's version, while the file's is locked: then the block is what has been edited. Otherwise
-// either file may have been, and the file wins. A run with --upgrade does not fail, so that the commands can be run one after another.
+// It fails with ErrOverruledEdit if the block's version is not locked, while the other file's version is: then the block is what has been
+// edited. Otherwise either file may have been edited, and .terraform.lock.hcl wins. It does not fail during a merge, nor with --upgrade, so
+// that the commands can be run one after another.
 func (p *Plan) OverruledBlocks() (lines []string, err error) {
 	consumers := map[overruling][]*Consumer{}
 	isEdited := func(o overruling) bool {

@@ -45,6 +45,7 @@ func (r Requirement) Newest(versions []string) string {
 	return newestOf(versionQuestion{r, strings.Join(versions, "\x00")})
 }
 
+// selectNewest is Newest without the cache.
 func (r Requirement) selectNewest(versions []string) string {
 	if r.Kind == Module {
 		newest, _ := module.Select(versions, r.Constraint)
@@ -69,7 +70,9 @@ func (r Requirement) and(constraint string) Requirement {
 	return r
 }
 
-// naming is provider.Constraint.Naming. A call of a module has the same constraint in every caller, so it needs nothing like that.
+// naming returns a provider's requirement with a further condition that names a prerelease, if only the lack of that condition excludes
+// version. That lets a library use a prerelease that its caller names. Any other requirement is returned unchanged: a module call has the
+// same constraint in every caller.
 func (r Requirement) naming(version string) Requirement {
 	if r.Kind == Provider && !r.Allows(version) {
 		c, _ := provider.ParseOptionalConstraint(r.Constraint)
@@ -78,9 +81,11 @@ func (r Requirement) naming(version string) Requirement {
 	return r
 }
 
-// Exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
+// Exact returns the version of a provider or tool whose constraint is one exact version, or "". It is always "" for a module, because even
+// a module's exact version is selected by a fact.
 func (r Requirement) Exact() string { return exactOf(r) }
 
+// parseExact is Exact without the cache.
 func (r Requirement) parseExact() string {
 	if r.Kind == Module {
 		return ""
@@ -92,11 +97,13 @@ func (r Requirement) parseExact() string {
 	return ""
 }
 
-// includes reports whether an entry's constraint is the required one. For a provider, a part of its conditions is enough.
+// includes reports whether an entry's constraint equals r's constraint. For a provider, it is enough that r has each of its conditions: ">=
+// 1.0, < 2.0" includes ">= 1.0".
 func (r Requirement) includes(constraint string) bool {
 	return constraint == r.Constraint || isPartOf(versionQuestion{r, constraint})
 }
 
+// hasConditions reports whether r is a provider's requirement that has every condition of a constraint. It is false if either is invalid.
 func (r Requirement) hasConditions(constraint string) bool {
 	whole, errWhole := provider.ParseOptionalConstraint(r.Constraint)
 	part, errPart := provider.ParseOptionalConstraint(constraint)
@@ -117,7 +124,7 @@ func only(version string) []string {
 // filter is xslices.Filter, which this package uses throughout.
 func filter[T any](all []T, keep func(T) bool) []T { return xslices.Filter(all, keep) }
 
-// except returns the elements for which a function is false.
+// except returns the elements for which drop is false.
 func except[T any](all []T, drop func(T) bool) []T {
 	return filter(all, func(element T) bool { return !drop(element) })
 }
@@ -142,7 +149,7 @@ func highest(versions []string) string {
 	return slices.MaxFunc(versions, compareVersions)
 }
 
-// isChange reports whether there were two versions, and they differ.
+// isChange reports whether old and now are both set, and differ.
 func isChange(old, now string) bool { return old != "" && now != "" && old != now }
 
 // versionSets has distinct versions by source.
@@ -158,7 +165,7 @@ func (s versionSets) add(source string, versions ...string) {
 
 func (s versionSets) has(source, version string) bool { return slices.Contains(s[source], version) }
 
-// versionsOf returns the selected versions of entries.
+// versionsOf returns the selected versions of entries, by source.
 func versionsOf(entries []Entry) versionSets {
 	s := versionSets{}
 	for _, e := range entries {
@@ -167,14 +174,16 @@ func versionsOf(entries []Entry) versionSets {
 	return s
 }
 
-// Releases describes the listed versions of a requirement. current is the locked version, and may be empty.
+// Releases returns the input from which package source selects a release for the requirement. listed are the registry's versions. current
+// is the locked version, which may be empty, and is dropped if the constraint excludes it.
 func (r Requirement) Releases(listed []string, current string) source.Releases {
 	return source.Releases{
 		Subject: r.Kind, Source: r.Source, Constraint: r.Constraint, Listed: listed, Newest: r.Newest, Current: r.Newest(only(current)),
 	}
 }
 
-// meantFor returns the versions of the entries that serve a requirement, so that the entry for another root does not upgrade this one.
+// meantFor returns the versions of the entries for r's source whose constraints r includes. So an entry that was written for another root's
+// constraint does not upgrade this root.
 func (r Requirement) meantFor(entries []Entry) (versions []string) {
 	for _, e := range entriesFor(r.Source, entries) {
 		if r.includes(e.Constraint) {
@@ -189,7 +198,7 @@ func (r Requirement) Key() string {
 	return fact.SelectionKey(r.Kind, r.Source, r.Constraint)
 }
 
-// Selected returns the version that facts select for the requirement, or "".
+// Selected returns the requirement's exact version, or else the version that the facts select for it, or "".
 func (r Requirement) Selected(facts fact.Facts) string {
 	var selection fact.Selection
 	_ = json.Unmarshal(facts[r.Key()], &selection) // locking reports a malformed fact
@@ -200,7 +209,7 @@ func (r Requirement) firstAllowed(versions []string) string {
 	return xslices.Find(versions, r.Allows)
 }
 
-// parseKey reverses Key.
+// parseKey returns the requirement whose Key is key. It returns false for the key of any fact that selects no version.
 func parseKey(key string) (Requirement, bool) {
 	about := fact.ParseKey(key)
 	if about.Topic != fact.SelectionTopic {
@@ -211,11 +220,13 @@ func parseKey(key string) (Requirement, bool) {
 
 // A thousand directories ask the same few questions about sources and constraints. Parsing those again took half of a run.
 
+// versionQuestion is the cache key of a requirement with a text: versions joined by NUL for newestOf, or a constraint for isPartOf.
 type versionQuestion struct {
 	Requirement
 	text string
 }
 
+// sourceQuestion is the cache key for parsing a source, whose default host depends on the tool.
 type sourceQuestion struct {
 	text string
 	tool provider.Tool
@@ -243,7 +254,8 @@ var (
 // Git repository, is locked by its commit or its content hash.
 func hasVersions(source string) bool { return fact.IsRegistryModule(source) }
 
-// MayMove reports whether a package is a Git ref that is no release, so that a directory's block has its commit.
+// MayMove reports whether a package is a Git ref that is neither a release tag nor a commit, such as a branch or v1. A directory's block
+// records the commit of such a ref.
 func MayMove(source string, tool provider.Tool) bool {
 	s := sourceOf(sourceQuestion{source, tool})
 	return s.IsGit() && !s.IsRelease() && !s.NamesCommit()

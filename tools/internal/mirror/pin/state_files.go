@@ -60,7 +60,7 @@ type Lists struct {
 	IsRoot             bool     // the rule is that of a root module
 	Present            bool     // the providers attribute is a literal list
 	Providers, Modules []string // the elements, such as acme/widget:1.0.0 and acme/net/aws/1.0.0
-	IsRestored         bool     // the root continues one whose rule is gone. The lists are that rule's, if the last commit has it
+	IsRestored         bool     // the root succeeds a root whose rule is gone. The lists are that rule's, if the last commit has it
 	IsUnrecorded       bool     // the root is new, or has another label or module than the records know
 	Module             string   // the directory of a root's module; only the lists of a commit have it
 }

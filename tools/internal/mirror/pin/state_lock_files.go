@@ -11,7 +11,8 @@ import "slices"
 // For example, a pattern matches dev and prod, and both are locked at widget 1.0.0. A plain "terraform init -upgrade" leaves an untracked
 // .terraform.lock.hcl with 1.2.0 in dev. dev keeps 1.0.0, and prod is not offered 1.2.0 either.
 
-// hasPins reports whether a directory or one of its roots has its provider versions recorded outside the lock file, or is going to.
+// hasPins reports whether a directory or one of its roots has its provider versions in a record or a rule's list, or is going to. An
+// untracked .terraform.lock.hcl yields to those versions.
 func (s *State) hasPins(dir *Consumer) bool {
 	isListed := func(c *Consumer) bool { return c.Listed }
 	switch {

@@ -25,6 +25,8 @@ func Recorded(f Files, workspace string, recordOf func(dir string, call config.R
 	}
 }
 
+// remoteIn returns what the facts say about the module of a call, in the version or commit that the record r gives the call. Without such a
+// block, the entries or the plain name of the ref decide. The result is nil if the facts lack that version.
 func (s *State) remoteIn(r *tfversions.Record, call config.RemoteCall) *config.Remote {
 	source, required := sourceOf(sourceQuestion{call.Source, s.Tool}), ParseModule(call.Source, call.Version, s.Tool)
 	current := r.All().Of(source.Package).Where(tfversions.Block.IsCurrent)
@@ -41,8 +43,9 @@ func (s *State) remoteIn(r *tfversions.Record, call config.RemoteCall) *config.R
 	return module.KnownVersion(s.Facts, s.Tool, call.Source, "")
 }
 
-// ofUnknownVersion returns the constraint for a call whose version argument cannot be evaluated, so that the call keeps its version. That
-// is the version of its block, or else the empty constraint of a hand-written entry for any version. The result is nil without either.
+// ofUnknownVersion returns a Remote that has only the constraint to assume for a call whose version argument cannot be evaluated, so that
+// the call keeps its version. The constraint is the version in the call's block, or else empty if a hand-written entry allows any version.
+// The result is nil without either.
 func (s *State) ofUnknownVersion(blocks tfversions.Blocks, call config.RemoteCall) *config.Remote {
 	anyVersion := ParseModule(call.Source, "", s.Tool)
 	site := call.Caller.Detail[max(0, strings.LastIndex(call.Caller.Detail, "module.")):]

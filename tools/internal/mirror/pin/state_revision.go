@@ -32,8 +32,9 @@ func (s *State) versionOf(c *Consumer, use Use, now *State) string {
 	return cmp.Or(use.Newest(inLockFile), s.replacedVersion(c, use, had), highest(inLockFile))
 }
 
-// replacedVersion is formerVersion, except for a call whose edited constraint excludes the block that names it. That call leaves its
-// version, even if it takes one that the directory has for another call.
+// replacedVersion returns the version from which a change of a use is reported, normally the result of formerVersion. If a call's edited
+// constraint excludes the block that names the call, it returns that block's version, even if the call takes a version that the directory
+// already has for another call.
 func (s *State) replacedVersion(c *Consumer, use Use, had []string) string {
 	named := s.blocksOf(c, use).Where(func(b tfversions.Block) bool { return b.IsCurrent() && b.Names(use.Call.Site) }).Versions()
 	if len(had) > 0 && len(named) > 0 && use.Newest(named) == "" {
@@ -57,8 +58,8 @@ func (s *State) ranAsDirectory(c *Consumer, now *State) bool {
 	return !hasWrittenRoot // c is only the root that sync would write
 }
 
-// ofGoneRoots returns the version with which a new root is compared. Nothing says which root it continues, so every root that is gone is a
-// candidate. A version that some new root lists has not been lost. Of the versions that are lost, the result is the lowest.
+// ofGoneRoots returns at most one version with which a new root is compared: the lowest version of a use's source that a root which is gone
+// has listed, and that no new root lists. Nothing says which root a new root continues, so every root that is gone is a candidate.
 func (s *State) ofGoneRoots(use Use, now *State) []string {
 	ofRootsOnlyIn := func(one, other *State) (versions []string) {
 		for label, lists := range one.Lists {
