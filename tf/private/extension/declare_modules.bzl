@@ -8,12 +8,12 @@ load(":resolve_tools.bzl", "tool_package")
 
 visibility(["//tf/..."])
 
-# The members of a request that the helper needs to fetch any package, and those for one that terraform or tofu fetches.
+# The members of a request that the helper needs to fetch any package, and the further members if terraform or tofu does the fetching.
 _SETTINGS = ["downloader_config", "hosts", "lock_target", "platforms", "schema", "tool"]
 _TOOL_SETTINGS = ["local_tool", "tool_key", "tool_version"]
 
 def _tool_releases(config, facts):
-    """The verified archives of the downloaded terraform or tofu, by platform."""
+    """Returns the facts about the verified archives of terraform or tofu, by platform. Empty under tf.local or without a version."""
     version = config.request.get("tool_version")
     if config.local_tool or not version:
         return {}
@@ -26,7 +26,7 @@ def declare_modules(config, packages, facts):
     Args:
         config: as `read_config` returns it.
         packages: as `find_packages` returns them.
-        facts: all that are known about modules and tools.
+        facts: all known facts about modules and tools.
 
     Returns:
         Modules as `hub_build` takes them.

@@ -17,11 +17,11 @@ Choose a version that has one, or build for another platform.
 If the package has been published since, run: bazel run {} -- --refresh"""
 
 def _is_served(config, tool):
-    """Whether `with_mirror` and a bundle have a tool."""
+    """Returns whether `with_mirror` and bundles include a tool. They include terraform or tofu, Terragrunt and tflint."""
     return tool.name in (config.tool, "terragrunt", "tflint")
 
 def _declare(config, tool, version, platform, facts, error):
-    """Declares the repository of one program, and returns how the hub shows it."""
+    """Declares the repositories of a tool's version for one platform. Returns a dict with the `program` label, or why it is `missing`."""
     package = tool_package(config, tool, version, platform, facts)
     if not package:
         return {"missing": error, "program": None}
@@ -37,6 +37,7 @@ def _declare(config, tool, version, platform, facts, error):
     return {"file": program_file(tool.name, platform), "missing": "", "program": label, "sha256": package["sha256"]}
 
 def _declare_downloads(config, facts, errors):
+    """Declares each selected version of terraform or tofu. Returns the results of `_declare`, by version and platform."""
     programs = {}
     for tool, error in zip(config.versions, errors):
         version = selected_tool(tool, facts)
@@ -50,15 +51,15 @@ def _declare_downloads(config, facts, errors):
     return programs
 
 def declare_programs(config, facts, errors):
-    """Declares the repositories of programs.
+    """Declares the repositories of terraform or tofu: the downloaded versions, and the program of `tf.local`.
 
     Args:
         config: as `read_config` returns it.
-        facts: all that are known.
-        errors: for each of the configured tools why it cannot be had, or None.
+        facts: all known facts.
+        errors: for each of `config.tools`, why it is unavailable, or None.
 
     Returns:
-        Programs as `hub_build` takes them. The version is empty for one that is not downloaded, or is not there.
+        Programs as `hub_build` takes them. The version is empty for a local or missing program.
     """
     local = config.local_tool
     downloads = _declare_downloads(config, facts, errors)
@@ -79,8 +80,8 @@ def further_program(config, tool, facts, error, programs):
     Args:
         config: as `read_config` returns it.
         tool: a struct of `name` and `constraint`.
-        facts: all that are known.
-        error: why it cannot be had, or None.
+        facts: all known facts.
+        error: why the tool is unavailable, or None.
         programs: its declared repositories by platform; None if no version is selected.
 
     Returns:
@@ -91,12 +92,12 @@ def further_program(config, tool, facts, error, programs):
     return {"constraint": tool.constraint, "name": tool.name, "programs": described, "version": version}
 
 def other_versions(config, facts, errors, programs):
-    """The further programs among which a directory selects. Under tf.local there are none.
+    """Describes the versions of terraform or tofu besides the default, which a directory may select. Under tf.local there are none.
 
     Args:
         config: as `read_config` returns it.
-        facts: all that are known.
-        errors: for each of the configured tools why it cannot be had, or None.
+        facts: all known facts.
+        errors: for each of `config.tools`, why it is unavailable, or None.
         programs: as `declare_programs` returns them.
 
     Returns:
@@ -113,8 +114,8 @@ def declare_extras(config, facts, errors):
 
     Args:
         config: as `read_config` returns it.
-        facts: all that are known.
-        errors: for each of the configured tools why it cannot be had, or None.
+        facts: all known facts.
+        errors: for each of `config.tools`, why it is unavailable, or None.
 
     Returns:
         A struct of `extras` and `further_programs`, as `hub_build` takes them.

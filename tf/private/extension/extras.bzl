@@ -15,14 +15,14 @@ _TOOLS = {
 
 EXTRA_VERSION_ATTRS = _TOOLS.keys()
 
-# Without a preset it would be all rules.
+# The default configuration of tflint. Without a preset, the plugin would enable all its rules.
 _TFLINT_CONFIG = """plugin "terraform" {
   enabled = true
   preset  = "recommended"
 }
 """
 
-# What terraform-docs reads if it finds no other. It is used for all modules that have none of their own.
+# The workspace's configuration of terraform-docs, which applies to all modules that have no such file of their own.
 _DOCS_CONFIG = ".terraform-docs.yml"
 
 _NOT_EXACT = """tf.download: {0} is "{1}". Write an exact version: {0} = "{2}"."""
@@ -30,7 +30,7 @@ _NOT_EXACT = """tf.download: {0} is "{1}". Write an exact version: {0} = "{2}"."
 _NO_TFLINT = """tf.download: tflint_config needs the version of tflint, such as tflint_version = "0.64.0"."""
 
 def extras_problem(settings):
-    """Finds a mistake in the settings of these tools.
+    """Checks that the versions of tflint, terraform-docs and Terragrunt are exact, and that tflint_config has a tflint_version.
 
     Args:
         settings: the attributes of `tf.download` that the root module has set.
@@ -47,7 +47,7 @@ def extras_problem(settings):
     return None
 
 def read_extras(module_ctx, settings):
-    """Reads which of these tools are wanted.
+    """Reads which of tflint, its rulesets, terraform-docs and Terragrunt the root module wants, and their configurations.
 
     Args:
         module_ctx: the context of the extension.

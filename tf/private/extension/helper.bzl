@@ -27,6 +27,7 @@ _CACHED_TWICE = "MODULE.bazel has more than one tfmirror.cached tag. Run tools/i
 _NO_CHECKSUM = """tfmirror.cached: invalid checksum "{}". Expected 64 hexadecimal digits. Run tools/install of rules_tf_mirror again."""
 
 def _local_binaries(modules, host):
+    """Returns {"binary": label} for each platform in the root module's `tfmirror.local` tags. Fails for a bad or repeated platform."""
     binaries = {}
     for module in modules:
         for tag in module.tags.local if module.is_root else []:
@@ -38,7 +39,7 @@ def _local_binaries(modules, host):
     return binaries
 
 def _cached_tag(modules, host):
-    """The root module's `cached` tag, or None."""
+    """Returns the root module's `tfmirror.cached` tag, or None. Fails for several tags, and for an invalid platform or checksum."""
     tags = [tag for module in modules if module.is_root for tag in module.tags.cached]
     if not tags:
         return None
@@ -64,6 +65,7 @@ def _compiled_helpers(tag, host):
     return helpers
 
 def _tfmirror_impl(module_ctx):
+    """Declares a repository with the helper for each platform, and their toolchains. A local binary wins, then a prebuilt one."""
     host = host_platform(module_ctx.os)
     toolchains = {}
     compiled = _compiled_helpers(_cached_tag(module_ctx.modules, host), host)
@@ -94,7 +96,7 @@ tfmirror = module_extension(
 )
 
 def helpers_build(helpers):
-    """The BUILD file with the toolchains.
+    """Returns the BUILD file that has a toolchain for each platform's helper, and the host's helper for all other platforms.
 
     Args:
         helpers: names of repositories by platform.

@@ -28,6 +28,7 @@ def path_in_module(label):
     return str(label).partition("//")[2].replace(":", "/").removeprefix("/")
 
 def _source(module_ctx, tag):
+    """Converts a `tf.source` tag to an element of a request's `sources`. Fails unless it sets exactly one valid installation method."""
     kinds = [kind for kind in _SOURCE_KINDS if getattr(tag, kind)]
     if len(kinds) != 1:
         fail(_NO_KIND.format(found = " and ".join(kinds) or "no installation method"))

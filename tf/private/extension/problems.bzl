@@ -6,12 +6,12 @@ load(":update.bzl", "and_more")
 visibility(["//tf/..."])
 
 def in_context(entry, text):
-    """An error with the entry that it concerns."""
+    """Returns an error's text, prefixed with the provider entry unless it names that source, and followed by what requires the entry."""
     wanted_by = " (wanted by {})".format("; ".join(entry.wanted_by)) if entry.wanted_by else ""
     return (text if entry.source in text else "{}: {}".format(entry.text, text)) + wanted_by
 
 def summary(problems):
-    """Says each problem once, however many entries and platforms have it. The first line is a summary.
+    """Returns one message for each distinct problem. Its first line names the further entries that have the same problem.
 
     Args:
         problems: triples of an entry, a platform and a text.
@@ -36,7 +36,7 @@ def summary(problems):
     return texts
 
 def short_warnings(config, problems):
-    """The problems in short, and the command that prints the rest, which says what to do.
+    """Returns the first line or two of each message of `summary`. If that omits anything, the command for the full errors follows.
 
     Args:
         config: as `read_config` returns it.

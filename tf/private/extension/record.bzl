@@ -15,19 +15,20 @@ _OVERRULED = """MODULE.bazel.lock has {stored} for "{key}", but {file} has {reco
 If an earlier release of rules_tf_mirror has made that change on purpose, repeat that upgrade."""
 
 def decision_member(key):
-    """The member of a fact, and of an element of the record, that has the decision."""
+    """Returns which member has the decision in the fact or record element of a key: "commit" for a module's package, else "version"."""
     return "commit" if key.startswith(_PACKAGE) else "version"
 
 def _decision(facts, key):
+    """Returns the version or commit in the fact of a key, or an empty text."""
     return member(facts.get(key), decision_member(key), "")
 
 def with_record(facts, record, keys):
-    """Lays some elements of the record over facts.
+    """Returns a copy of the facts in which the record's versions and commits replace those of some keys.
 
     Args:
-        facts: what is recorded.
+        facts: the facts that MODULE.bazel.lock records.
         record: versions and commits, by the keys of their facts.
-        keys: those that count. The record need not have them.
+        keys: the keys to take from the record. Keys that it lacks are skipped.
 
     Returns:
         New facts. A package with another commit has only the recorded commit, which the helper then fetches, and no calls.
@@ -38,7 +39,7 @@ def with_record(facts, record, keys):
     return {key: value for key, value in facts.items() if not key.startswith(former_calls)} | changed
 
 def without_unfetched(facts):
-    """The facts without the packages that have only the commit which `with_record` has given them."""
+    """Returns the facts without the placeholders of `with_record`: module packages that have only a commit, and are not fetched."""
     return {
         key: value
         for key, value in facts.items()
@@ -50,16 +51,16 @@ def selection_keys(config):
     return [resolve_key(entry) for entry in config.entries] + [tool_resolve_key(tool) for tool in config.tools]
 
 def tool_resolve_key(tool):
-    """The fact with the version that was selected for a tool's constraint."""
+    """Returns the key of the fact that has the version selected for a tool's constraint."""
     return "resolve/tool/{}/{}".format(tool.name, tool.constraint)
 
 def overruled_warnings(config, stored, facts):
-    """Names the decisions of the lockfile that the record has replaced.
+    """Returns a warning for each version or commit in MODULE.bazel.lock that the record of `mirror_json` has replaced.
 
     Args:
         config: as `read_config` returns it.
         stored: the facts of the lockfile.
-        facts: those that it is to have.
+        facts: the facts that the lockfile is to have.
 
     Returns:
         A list of texts.

@@ -24,7 +24,7 @@ To accept it without proof of its publisher, add:
 }
 
 def requires_verification(settings):
-    """Returns whether the root module's settings make rules_tf refuse a provider that no signature or lock file covers."""
+    """Returns whether provider_verification is "auto" or "files", which refuse a provider that no signature or lock file covers."""
     return settings.get("provider_verification") in ("auto", "files")
 
 def rules_tf_warnings(settings):

@@ -9,10 +9,10 @@ visibility(["//tf/..."])
 # What `exceptions` may accept.
 _REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 
-# What any module may add to.
+# The attributes that any Bazel module may set. Their entries add up.
 _ENTRIES = ["mirror", "mirror_json"]
 
-# Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
+# Dependencies that tools/install has set up, or that were written for rules_tf, set these too. Only the root module's values count.
 _IGNORED = [
     "edition",
     "exclude_versions",
@@ -45,13 +45,13 @@ def describe_module(module):
     return 'module "{}"'.format(module.name) if module.name else "the root module"
 
 def root_settings(modules):
-    """Reads the attributes of tf.download that only the root module may set.
+    """Reads the root-only attributes of tf.download. Fails if two tags disagree, or a dependency sets one that is not ignored.
 
     Args:
         modules: those of the extension.
 
     Returns:
-        Each attribute from the tag that has it.
+        The values of the attributes that are set, by name.
     """
     settings = {}
     for module in modules:
@@ -73,7 +73,7 @@ def root_settings(modules):
     return settings
 
 def tool_versions(settings):
-    """The wanted versions of the tool, each once. The first is the one that rules use."""
+    """Returns `version` and `other_versions` of tf.download, each once. The first is the default that rules use."""
     versions = ([settings["version"]] if "version" in settings else []) + settings.get("other_versions", [])
     return {version.strip(): None for version in versions}.keys()
 
@@ -111,6 +111,7 @@ def _is_platform(text):
     return os in _SYSTEMS and arch in _ARCHITECTURES
 
 def _platform_advice(text):
+    """Returns advice for an invalid platform: its corrected spelling, such as linux_amd64 for linux-x86_64, or the expected form."""
     for spelling, meant in _SPELLINGS.items():
         text = text.lower().replace(spelling, meant)
     return 'Write "{}".'.format(text) if _is_platform(text) else 'Expected <os>_<arch>, such as "linux_amd64".'

@@ -12,15 +12,17 @@ _RESOLVING = "MODULE.bazel.lock does not record {names} yet. Querying the regist
 _RETRYING = "{names} failed to resolve earlier. Retrying."
 
 def and_more(names):
-    """A few names, and how many there are besides."""
+    """Joins the first three names with commas, and counts the rest: "a, b, c and 2 more"."""
     return ", ".join(names[:3]) + (" and {} more".format(len(names) - 3) if len(names) > 3 else "")
 
 def history_arguments(module_ctx, root):
-    """Arguments from which the helper finds what only Git remembers: signers, and the selections of a merged branch."""
+    """Returns the helper's flags for finding earlier signers and a merged branch's selections in Git. Empty on a Bazel without facts."""
     return ["--lockfile", root + "/MODULE.bazel.lock", "--extension", EXTENSION_ID] if hasattr(module_ctx, "facts") else []
 
 def _announce(module_ctx, missing, recorded, kind):
-    # The lock target reports a tool's new version itself. Its report lacks the other entries that Bazel has recorded before it starts.
+    """Prints which `missing` entries are about to be resolved for the first time, and which are retried after a failure."""
+
+    # New tools are omitted, as the lock target reports them. Its report lacks the other entries, which Bazel records before it starts.
     new = [name for key, name in missing.items() if key not in recorded and kind != "tools"]
     failed = [name for key, name in missing.items() if key in recorded]
     texts = [text.format(names = and_more(names)) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
@@ -28,12 +30,13 @@ def _announce(module_ctx, missing, recorded, kind):
         say(module_ctx, "\n".join(texts))
 
 def _kind(key):
-    """What a fact is about, by the name of the request's member for such entries. Only the lock target removes former stack/ facts."""
+    """Returns what a fact's key is about: "providers", "modules", "tools", or "stacks" (former facts that only the lock target removes)."""
     subject = key.removeprefix("retry/").removeprefix("resolve/").partition("/")[0]
     return {"module": "modules", "stack": "stacks", "tool": "tools"}.get(subject, "providers")
 
+# If the answer is `incomplete`, every fact stays except the `retry/` marks.
 def _survives(key, answered, incomplete):
-    """Whether a recorded fact stays although the helper did not return it."""
+    """Returns whether a recorded fact stays although the helper did not return it: signers and the hashes of `answered` versions do."""
     if key.startswith("retry/"):
         return False
 
@@ -55,7 +58,7 @@ def update_facts(module_ctx, config, recorded, kind, entries, missing, ask):
     Returns:
         The response, and all facts that the lockfile is to have.
     """
-    if not config.is_first_lock:  # that records everything, and says what to commit
+    if not config.is_first_lock:  # the first run of the lock target records everything, and says what to commit
         _announce(module_ctx, missing, recorded, kind)
     own = {key: value for key, value in recorded.items() if _kind(key) == kind}
     response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
