@@ -14,11 +14,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// Rule: any versions file means that directories are locked, even beside `mirror` of tf.download. The extension reads the default
-// mirror_json there only while that file is a generated one. So a manifest without mirror_json does not prove that the whole list is
-// hand-written: the file may have been deleted or overwritten.
+// Any locked.tfversions in the workspace means that directories are locked, even if tf.download also has `mirror`. With that attribute, the
+// extension reads the default mirror_json only while the file has generated lines. So a manifest without mirror_json does not prove that
+// all requirements are hand-written: the file may have been deleted or overwritten.
 
-// ForWorkspace returns the options with the default mirror_json, if the manifest has none although directories are locked.
+// ForWorkspace returns the options with the default mirror_json if the manifest names none, but the workspace has a locked.tfversions.
+// Otherwise it returns them unchanged.
 func (o Options) ForWorkspace(ctx context.Context) Options {
 	if o.Lock.Request.MirrorJSON == "" && o.hasVersionsFile(ctx) {
 		return o.withDefaultFile()
@@ -26,8 +27,12 @@ func (o Options) ForWorkspace(ctx context.Context) Options {
 	return o
 }
 
-// ForWorkspace is Options.ForWorkspace for the lock target. If the whole list is hand-written, it drops the target's patterns, so that one
-// target serves both kinds of workspace.
+// ForWorkspace adapts the lock target's options if the manifest names no mirror_json, so that one target serves workspaces with generated
+// and with hand-written requirements.
+//
+// If the target lists paths and has its own mirror_json, only its patterns are dropped. If it lists paths for the default file, or the
+// workspace has a locked.tfversions, the default file is used. Otherwise all requirements are hand-written: the target loses MirrorJSON and
+// Requirements, and --root is an error if it had a MirrorJSON.
 func (o LockOptions) ForWorkspace(ctx context.Context) (LockOptions, error) {
 	if o.Lock.Request.MirrorJSON != "" {
 		return o, nil
@@ -50,6 +55,8 @@ func (o LockOptions) ForWorkspace(ctx context.Context) (LockOptions, error) {
 	return o, nil
 }
 
+// withDefaultFile returns the options with a copy of the manifest that names the default mirror_json. It also notes that the extension has
+// not read that file, so that open adds its entries.
 func (o Options) withDefaultFile() Options {
 	request := *o.Lock.Request
 	request.MirrorJSON = mirrorjson.DefaultName
@@ -57,11 +64,11 @@ func (o Options) withDefaultFile() Options {
 	return o
 }
 
-// hasVersionsFile reports whether the pattern of the whole workspace finds a versions file. One of a nested Bazel module does not count.
+// hasVersionsFile reports whether the workspace has a locked.tfversions that the pattern "..." would find, outside nested Bazel modules.
 func (o Options) hasVersionsFile(ctx context.Context) bool {
 	top := fsutil.Canonical(filepath.Dir(o.Lock.Lockfile))
 	listed, err := git.Runner{Dir: top}.Run(ctx, "ls-files", "--cached", "--others", "--exclude-standard", "--", "*"+tfversions.FileName)
-	if err == nil && listed == "" { // this spares a hand-written list the walk
+	if err == nil && listed == "" { // Git knows of no such file, so skip the walk
 		return false
 	}
 	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: top, Tool: o.Lock.Request.Tool}, &buildtree.Findings{})
@@ -74,6 +81,7 @@ func (o Options) hasVersionsFile(ctx context.Context) bool {
 	})
 }
 
+// isInNestedModule reports whether dir, or a parent of it below the top of the workspace, has a MODULE.bazel.
 func isInNestedModule(tree *buildtree.Tree, dir string) bool {
 	return dir != "." && (tree.HasFile(path.Join(dir, "MODULE.bazel")) || isInNestedModule(tree, path.Dir(dir)))
 }

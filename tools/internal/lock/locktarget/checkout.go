@@ -24,46 +24,47 @@ import (
 // Options are what sync and the lock target have in common.
 type Options struct {
 	Lock       verifier.Options // its Lockfile is at the top of the workspace
-	Executable string           // as started, to find the Bazel server
-	Unabridged bool             // warnings have whole lists
+	Executable string           // the helper's path as it was started, which leads to the Bazel server
+	Unabridged bool             // warnings print their lists in full
 	Prune      bool             // drop the providers that are kept only for a state
-	Deleted    []string         // see pin.Input
+	Deleted    []string         // the values of --deleted; see pin.Input
 	Moves      []moved.Move
-	DryRun     bool   // do all but the last step
+	DryRun     bool   // do everything except write
 	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
 
 	DownloadDir string // TG_DOWNLOAD_DIR; if empty, each unit has its own
 
-	optional  buildfiles.Targets // the parameter of the exported function that has started the run
-	templates tgunits.Templates  // see settlePlan; nil at first
-	texts     *module.Texts      // of those templates; set by open
+	optional  buildfiles.Targets // reads and writes the optional targets' rules; set by Lock, Sync and the other entry points
+	templates tgunits.Templates  // the remote stack templates that a plan has chosen; nil in the first reading. See settlePlan
+	texts     *module.Texts      // caches the text of those templates; set by open
 
-	isForecast     bool // the run tells what a run that writes would select; see WouldRecord
+	isForecast     bool // the run only predicts what a writing run would select; see WouldRecord
 	isMirrorUnread bool // the manifest has none of the entries of mirror_json; see ForWorkspace
 }
 
-// checkout is a workspace, with what its lockfile and mirror_json record before the run.
+// checkout is a workspace, with the contents of MODULE.bazel.lock, mirror_json and the locked.tfversions files before the run.
 type checkout struct {
 	Options
 	dir      string     // absolute, without symbolic links
-	facts    fact.Facts // with the record laid over them
-	hasFacts bool       // Bazel records them
+	facts    fact.Facts // those of MODULE.bazel.lock, overridden by the decisions in mirror_json
+	hasFacts bool       // this Bazel stores facts in MODULE.bazel.lock
 	mirror   mirrorFile
 	record   recordFile
 	versions *versionsFiles // filled as the directories become known
-	writes   bool           // the run is no check
+	writes   bool           // false in a check or a view; true in a dry run
 	trees    *git.Trees
 
 	headFacts  func() (fact.Facts, error)       // like Lock.Committed, but of HEAD even if there is a base
 	movesSince func(inventory []byte) pin.Moves // set by gather
 }
 
-// reserve keeps Bazel's server and other runs from writing the checkout, if this one is going to. It sets Lock.IsJustRecorded.
+// reserve stops Bazel's server and takes file locks on the workspace and on mirrorJSON, so that nothing else writes them until release is
+// called. It sets Lock.IsJustRecorded if the server may have just written MODULE.bazel.lock. It does nothing unless writes is set.
 func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (release func(), err error) {
 	if !writes {
 		return func() {}, nil
 	}
-	// The server stops first: it writes the lockfile once more, which would undo the work of a run that this one has waited for.
+	// Stop the server before waiting. It writes MODULE.bazel.lock once more, which would undo the work of the run that held the locks.
 	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil {
 		o.Lock.IsJustRecorded = server.MayHaveWritten()
 		_ = server.Stop(ctx, o.Lock.Notice) // write warns if it is still running
@@ -84,7 +85,8 @@ func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (
 	}, nil
 }
 
-// open reads the facts and mirror_json. Its path is empty if the entries are hand-written.
+// open reads the facts of MODULE.bazel.lock and the mirror_json at the path mirrorJSON into a checkout. The decisions in mirror_json
+// override the facts. mirrorJSON is empty if all requirements are hand-written.
 func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
 	o.texts = cmp.Or(o.texts, &module.Texts{})
 	co := checkout{Options: o, dir: fsutil.Canonical(filepath.Dir(o.Lock.Lockfile)), writes: writes, trees: &git.Trees{}}
@@ -111,8 +113,8 @@ func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (check
 	return co, nil
 }
 
-// recordedFacts returns what the lockfile says. Locking reports an error in it. A Bazel without facts has its selections
-// in the manifest.
+// recordedFacts returns this extension's facts in MODULE.bazel.lock, and whether Bazel stores facts at all. The versions that the manifest
+// has selected are included, because a Bazel without facts has them only there. An unreadable file is ignored, since verifying reports it.
 func recordedFacts(o verifier.Options) (facts fact.Facts, hasFacts bool) {
 	facts = fact.Facts{}
 	for _, e := range pin.EntriesOf(o.Request, nil) {
@@ -129,12 +131,12 @@ func recordedFacts(o verifier.Options) (facts fact.Facts, hasFacts bool) {
 	return facts, o.Request.HasFacts || file.HasFacts()
 }
 
-// committedFacts returns a function that reads the lockfile of a revision at its first call.
+// committedFacts returns a function that reads the facts of MODULE.bazel.lock in a Git revision at its first call, and caches them.
 func committedFacts(ctx context.Context, o verifier.Options, revision string) func() (fact.Facts, error) {
 	return sync.OnceValues(func() (fact.Facts, error) { return lockfile.FactsAt(ctx, o.Lockfile, revision, o.Extension) })
 }
 
-// files returns what the lockfile and mirror_json record.
+// files returns the facts and mirror_json of the checkout as pin.Files. The caller adds the records, lists and .terraform.lock.hcl files.
 func (co checkout) files() pin.Files {
 	return pin.Files{
 		Tool: co.Lock.Request.Tool, Facts: co.facts, MirrorJSON: co.mirror.file, MirrorDir: path.Dir(co.mirror.name),
@@ -142,6 +144,8 @@ func (co checkout) files() pin.Files {
 	}
 }
 
+// history returns a reader of the workspace's locked versions in Git commits. Of BUILD files and .terraform.lock.hcl files, it reads only
+// those of the given consumers.
 func (co checkout) history(consumers []*pin.Consumer) history.Reader {
 	return history.NewReader(history.Workspace{
 		Lockfile: co.Lock.Lockfile, Extension: co.Lock.Extension, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Consumers: consumers,

@@ -24,6 +24,7 @@ type mirrorFile struct {
 	isConflicted bool
 }
 
+// readMirror reads and parses the mirror_json at path, whose name in the workspace is name. A merge conflict is resolved in memory.
 func readMirror(ctx context.Context, path, name string, past history.Reader) (mirrorFile, error) {
 	text, err := mirrorjson.Read(path)
 	if err != nil {
@@ -42,7 +43,9 @@ func readMirror(ctx context.Context, path, name string, past history.Reader) (mi
 	return m, nil
 }
 
-// mergeSides resolves a conflict in mirror_json.
+// mergeSides returns the three-way merge of a mirror_json that has a conflict. It takes the sides from the commits of the merge. If Git
+// knows of no merge, or the markers were committed, it takes them from the markers. It fails if it has neither commits nor valid marked
+// sides.
 func mergeSides(ctx context.Context, conflict *git.Conflict, past history.Reader) (mirrorjson.File, error) {
 	merge, err := past.Merge(ctx)
 	if err != nil {
@@ -64,14 +67,15 @@ func mergeSides(ctx context.Context, conflict *git.Conflict, past history.Reader
 	return mirrorjson.Merge(withAllDecisions(merge.Base), withAllDecisions(merge.Ours), withAllDecisions(merge.Theirs)), nil
 }
 
-// withAllDecisions returns the mirror_json of a commit, with the decisions that only its lockfile has, as up to generation 17.
+// withAllDecisions returns a commit's mirror_json, with its decisions derived from that commit's MODULE.bazel.lock. Up to format generation
+// 17, only MODULE.bazel.lock has them.
 func withAllDecisions(commit *pin.State) mirrorjson.File {
 	file := commit.MirrorJSON
 	file.Record = pin.RecordOf(commit.Facts, commit.Tool)
 	return file
 }
 
-// withGathered returns a copy of a manifest that has the gathered entries of a file in place of its own.
+// withGathered returns a copy of manifest whose generated providers and modules are replaced with the generated lines of file.
 func withGathered(manifest *fact.Request, file mirrorjson.File, wantedBy map[mirrorjson.Package][]string) *fact.Request {
 	request := *manifest
 	request.Providers = slices.Clone(request.Providers)
@@ -80,7 +84,8 @@ func withGathered(manifest *fact.Request, file mirrorjson.File, wantedBy map[mir
 	return &request
 }
 
-// withAllEntries is withGathered for a file with a conflict, of which the extension has not even read the hand-written entries.
+// withAllEntries is like withGathered, but also adds the hand-written providers of file. It is for a mirror_json that the extension has not
+// read at all, such as a file with a merge conflict.
 func withAllEntries(manifest *fact.Request, file mirrorjson.File) *fact.Request {
 	request := withGathered(manifest, file, nil)
 	for _, entry := range file.Manual() {
@@ -89,13 +94,13 @@ func withAllEntries(manifest *fact.Request, file mirrorjson.File) *fact.Request 
 	return request
 }
 
-// isOutdated reports whether the file has other content than a choice, or is missing. The default file need not exist while it would be
-// empty, as in a workspace that only wants Terraform itself.
+// isOutdated reports whether mirror_json must be written, because its lines differ from the choice or the file is missing. The default file
+// need not exist while it would be empty, as in a workspace that only wants Terraform itself.
 func (m mirrorFile) isOutdated(c choice) bool {
 	return m.path != "" && (c.diff != "" || len(m.text) == 0 && m.name != mirrorjson.DefaultName)
 }
 
-// replace gives the file new content.
+// replace writes new content to mirror_json, and keeps the file's line endings. It fails if the file has changed since it was read.
 func (m *mirrorFile) replace(file mirrorjson.File) error {
 	if now, _ := mirrorjson.Read(m.path); !bytes.Equal(now, m.text) {
 		return fmt.Errorf("%s changed while this command was running. Run it again", m.name)

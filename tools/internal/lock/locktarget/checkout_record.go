@@ -10,16 +10,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// recordFile is the mirror_json whose record the extension lays over the facts; see fact.Decisions. Its path is empty if there is none.
+// recordFile is the mirror_json that holds the workspace's decisions: the version that each range selects, and the commit of each Git ref.
+// This file calls them "the record". They override the facts of MODULE.bazel.lock; see fact.Decisions. The path is empty if no file has
+// them.
 type recordFile struct {
 	mirrorFile
-	inUse       fact.Decisions // the elements that the manifest needed before the run
-	stray       []string       // see pin.StrayKeys; the extension may use them, so a check fails
-	storedFacts fact.Facts     // of the lockfile, without the record
+	inUse       fact.Decisions // the decisions that the manifest needed before the run
+	stray       []string       // keys that locking never writes (pin.StrayKeys); the extension may use them, so a check fails
+	storedFacts fact.Facts     // the facts of MODULE.bazel.lock, before the decisions override them
 }
 
-// readRecord finds the record of a checkout, whose facts are still those of the lockfile. A lock target that gathers into another file, or
-// into none, starts no record. But it maintains one that exists, which would otherwise undo its upgrades.
+// readRecord reads the decisions in the mirror_json that tf.download names. They must not have been laid over co.facts yet.
+//
+// A lock target that writes another mirror_json, or none, does not start a record in that file. But it maintains an existing record, which
+// would otherwise undo its upgrades.
 func readRecord(co checkout) (recordFile, error) {
 	r := recordFile{storedFacts: co.facts}
 	switch name := co.Lock.Request.MirrorJSON; name {
@@ -49,15 +53,16 @@ func readRecord(co checkout) (recordFile, error) {
 	return r, nil
 }
 
-// obeyed returns the elements of a record that the extension obeys. Without facts, those are only the commits.
+// obeyed returns a copy of record with only the decisions that the extension applies: all of them, or only the commits of Git refs if Bazel
+// stores no facts.
 func (co checkout) obeyed(record fact.Decisions) fact.Decisions {
 	record = maps.Clone(record)
 	maps.DeleteFunc(record, func(key, _ string) bool { return !co.hasFacts && !fact.IsCommitKey(key) })
 	return record
 }
 
-// recordAfter returns the record of a choice. verified is nil if nothing had to be verified. A decision whose version or commit could not
-// be fetched has no fact, and stays as it is.
+// recordAfter returns the decisions that mirror_json must store for a choice, or nil if the run maintains none. verified is nil if nothing
+// had to be verified. A decision whose version or commit could not be fetched has no fact, and keeps its stored value.
 func recordAfter(g gathered, c choice, verified fact.Facts) fact.Decisions {
 	if g.record.path == "" {
 		return nil
@@ -70,8 +75,10 @@ func recordAfter(g gathered, c choice, verified fact.Facts) fact.Decisions {
 	return pin.RecordInUse(g.obeyed(record), c.manifest, facts)
 }
 
-// lacks reports whether a check has to fail because the stored record lacks a decision. Up to generation 17 no file has a record, and the
-// lockfile decides. An element that nothing uses passes too, since the merge of two sound changes can leave one.
+// lacks reports whether any wanted decision is missing from the stored record or differs from it, which fails a check.
+//
+// It is false for a file without decisions and generated packages, as up to format generation 17, where MODULE.bazel.lock decides. A
+// surplus decision does not count either, since the merge of two valid changes can leave one.
 func (r recordFile) lacks(wanted fact.Decisions) bool {
 	for key, decision := range wanted {
 		if len(r.file.Record)+len(r.file.Packages) > 0 && r.file.Record[key] != decision {
@@ -87,7 +94,8 @@ type mirrorEdit struct {
 	file   mirrorjson.File
 }
 
-// mirrorEdits returns the files whose entries or record have to change. Usually one file has both.
+// mirrorEdits returns the new content of each mirror_json whose generated lines or decisions must change. Usually one file has both. There
+// are two if the lock target writes another file than tf.download names.
 func mirrorEdits(g gathered, c choice, verified fact.Facts) (edits []mirrorEdit) {
 	record := recordAfter(g, c, verified)
 	if g.mirror.isOutdated(c) {

@@ -22,7 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// versionsFiles are the locked.tfversions files of a checkout, as they were read. Some may turn out not to concern the run; see records.
+// versionsFiles caches the locked.tfversions files that a run has read. Some may belong to directories outside the run; see records.
 type versionsFiles struct {
 	read   func(dir string) *versionsFile // nil if the run maintains no mirror_json
 	byDir  map[string]*versionsFile       // nil for a directory without one
@@ -30,7 +30,7 @@ type versionsFiles struct {
 	former *former.Conversion             // nil unless mirror_json is in the former format
 }
 
-// versionsFile is one such file.
+// versionsFile is one locked.tfversions, as it was read.
 type versionsFile struct {
 	text         []byte
 	file         tfversions.File // with both sides of a conflict
@@ -38,6 +38,7 @@ type versionsFile struct {
 	err          error
 }
 
+// newVersionsFiles returns a cache that has read the locked.tfversions beside mirror_json. Without a mirror_json, it never reads a file.
 func newVersionsFiles(ctx context.Context, co checkout) *versionsFiles {
 	v := &versionsFiles{byDir: map[string]*versionsFile{}, book: tfversions.Book{}}
 	if co.mirror.path != "" {
@@ -48,7 +49,8 @@ func newVersionsFiles(ctx context.Context, co checkout) *versionsFiles {
 	return v
 }
 
-// load reads the files of some directories, each once.
+// load reads the locked.tfversions of each directory that it has not tried yet, and adds the records to v.book. If two files have a record
+// for one directory, precedence decides.
 func (v *versionsFiles) load(dirs ...string) {
 	if v.read == nil {
 		return
@@ -67,12 +69,13 @@ func (v *versionsFiles) load(dirs ...string) {
 	}
 }
 
-// precedence orders the places of one directory's records. A generated unit may have a file from its template.
+// precedence ranks the places where a directory's record can be stored; the lowest number wins. The record beside a stack file comes first,
+// because a generated unit may contain a locked.tfversions that was copied from its template.
 var precedence = map[tfversions.Role]int{
 	tfversions.GeneratedUnit: 0, tfversions.InOwnFile: 1, tfversions.Directory: 2, tfversions.SharedModule: 3,
 }
 
-// loadTree reads the files in a tree, which may be nil.
+// loadTree loads every locked.tfversions in tree, which may be nil.
 func (v *versionsFiles) loadTree(tree *buildtree.Tree) {
 	var dirs []string
 	for _, d := range cmp.Or(tree, &buildtree.Tree{}).All {
@@ -83,7 +86,8 @@ func (v *versionsFiles) loadTree(tree *buildtree.Tree) {
 	v.load(dirs...)
 }
 
-// remote tells the first reading of each directory what its remote modules require.
+// remote returns a function that looks up what a remote module requires, in the version that the calling directory has locked. It sends no
+// request. Directories are read with it before any version is chosen.
 func (co checkout) remote() config.RemoteFunc {
 	v := co.versions
 	return pin.Recorded(co.files(), co.dir, func(dir string, call config.RemoteCall) *tfversions.Record {
@@ -94,7 +98,8 @@ func (co checkout) remote() config.RemoteFunc {
 	})
 }
 
-// roughBook returns the records before the directories have been read. A converted one lacks what only local modules require.
+// roughBook returns the records of all loaded files, for use before the directories have been read. If mirror_json is in the former format,
+// it adds records converted from that file, which lack what a directory requires only through local modules.
 func (v *versionsFiles) roughBook() tfversions.Book {
 	if v.former == nil {
 		return v.book
@@ -104,14 +109,15 @@ func (v *versionsFiles) roughBook() tfversions.Book {
 	return book
 }
 
-// readVersionsFile returns nil if the file does not exist.
+// readVersionsFile reads and parses the locked.tfversions at name, and merges the sides of a conflict in memory. It returns nil if the file
+// does not exist, and puts any other error in the result. A symbolic link is an error, except beside mirror_json.
 func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFile {
 	text, err := textfile.Read(co.abs(name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	f := &versionsFile{text: text, err: err}
-	if link, _ := os.Readlink(co.abs(name)); link != "" && path.Dir(name) != path.Dir(co.mirror.name) { // an upgrade would reach both
+	if link, _ := os.Readlink(co.abs(name)); link != "" && path.Dir(name) != path.Dir(co.mirror.name) { // an upgrade would change both
 		f.err = fmt.Errorf("%s: %w: it is a symbolic link, but each directory has its own versions. Replace it with a copy",
 			name, tfversions.ErrInvalid)
 	} else if err == nil {
@@ -123,8 +129,8 @@ func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFi
 	return f
 }
 
-// mergeVersionsFile takes the sides from Git's index, which has followed any rename. Once the file is edited or staged, the
-// markers tell the sides.
+// mergeVersionsFile returns the three-way merge of a locked.tfversions whose text has conflict markers. It takes the sides from Git's
+// index, which has followed any rename, or from the markers once the user has edited or staged the file. It fails if a side is invalid.
 func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byte) (tfversions.File, error) {
 	conflict := git.FindConflict(text)
 	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}

@@ -1,7 +1,7 @@
 // Package locktarget runs the lock target ([Lock], in lock.go) and sync ([Sync], in sync.go). Both take the same steps, and each step
 // returns a value for the next. The files of a step start with the name in parentheses:
 //
-//  1. open reads the facts and mirror_json into a checkout, and lays the record of mirror_json over the facts (checkout).
+//  1. open reads the facts and mirror_json into a checkout, and lets the decisions in mirror_json override the facts (checkout).
 //  2. gather adds the consumers of the scope, their records, their lock files and what Git knows about them (gather).
 //  3. choose makes a choice: the versions of all consumers, and the mirror that holds them (choose).
 //  4. settle has the choice verified. After a failure it chooses again, until nothing new fails (settle).

@@ -20,20 +20,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// rules are the BUILD files of a checkout.
+// rules is what a run has read of the workspace's layout: its BUILD files, its directory tree and its Terragrunt units.
 type rules struct {
 	workspace *listing // the optional targets' rules; nil if no BUILD file lists versions, or is going to
-	resolved  []string // files that had conflicts
-	hasUnread bool     // one of them, or a mirror_json file that is not ours, cannot be read
+	resolved  []string // the BUILD files whose merge conflicts this run has resolved
+	hasUnread bool     // a BUILD file, a unit or another target's mirror_json cannot be read
 	warnings  []string
 
-	tree  *buildtree.Tree // also without a workspace; nil if it was not walked
+	tree  *buildtree.Tree // set even if workspace is nil, unless no directories were walked
 	units tgunits.Units
 
 	unmanaged map[string]pin.Unmanaged // by directory; only for the lock target
 }
 
-// listing is BUILD files, with the rules of the optional targets in them.
+// listing is the workspace's BUILD files, with the rules of the optional targets in them.
 type listing struct {
 	*buildfiles.Workspace
 	buildfiles.Rules
@@ -42,8 +42,8 @@ type listing struct {
 var errUnpredictable = errors.New("--dry-run cannot read a BUILD file with a merge conflict. " +
 	"Keep either side, or run this command without --dry-run")
 
-// loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
-// o has the options of the command.
+// loadRules reads the workspace's BUILD files, with the command's options in o. Unless o.IsCheck is set, it first resolves merge conflicts
+// in their generated lists, and writes those files. A dry run fails at such a conflict.
 func loadRules(ctx context.Context, co checkout, o buildfiles.Options) (rules, error) {
 	o.Dir = co.dir
 	o.Tool = co.Lock.Request.Tool
@@ -80,7 +80,8 @@ func loadRules(ctx context.Context, co checkout, o buildfiles.Options) (rules, e
 	}
 }
 
-// forLocking returns the rules with the tree that the requirements read. The workspace keeps the tree that sync writes to.
+// forLocking returns r with the tree of directories that the lock target's requirements read, and with that tree's warnings. r.workspace
+// keeps the original tree, for which sync writes BUILD files.
 func (r rules) forLocking(required buildtree.Requirements) rules {
 	tree, warnings := r.tree.ForLocking(required)
 	r.tree = tree
@@ -113,10 +114,11 @@ type gathered struct {
 
 	mergedLocks []string // the .terraform.lock.hcl files whose conflict sync has resolved
 
-	again func() (gathered, error) // with the remote templates that rules.units has adopted
+	again func() (gathered, error) // gathers again, with the remote templates that rules.units has adopted
 }
 
-// movesSince returns a function that tells where roots and directories have gone since an inventory, or since the last run for nil.
+// movesSince returns a function that maps the old names of directories and root targets to their present names. The moves come from --moved
+// and from the BUILD files. The function takes the text of an earlier inventory, or nil for the moves since the last run.
 func movesSince(g gathered) func(inventory []byte) pin.Moves {
 	present := xslices.Set(matchedUnits(g))
 	for _, c := range g.scope.consumers {
@@ -135,7 +137,8 @@ func movesSince(g gathered) func(inventory []byte) pin.Moves {
 	}
 }
 
-// gather finds what the consumers have had in the working tree, and on the sides of a merge.
+// gather builds the input for choosing versions. It adds to the scope's consumers what they have locked so far: their records, their
+// .terraform.lock.hcl files, the modules that init has installed, and the versions on both sides of a merge in progress.
 func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgrade) (g gathered, err error) {
 	co.movesSince = movesSince(gathered{checkout: co, rules: r, scope: s})
 	g = gathered{checkout: co, rules: r, scope: s, warnings: slices.Concat(r.warnings, s.warnings)}
@@ -192,7 +195,7 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 	return g, history.CheckSigners(g.input.Merge, request)
 }
 
-// newCatalog returns one that knows the facts, and sends no request until it gets a Source.
+// newCatalog returns a pin.Catalog that answers from the stored facts. It sends no request unless the caller sets its Source.
 func newCatalog(g gathered) *pin.Catalog {
 	catalog := pin.NewCatalog(g.Lock.Request.Tool, g.facts)
 	catalog.Evidence = history.Evidence(g.input.Merge, g.facts)

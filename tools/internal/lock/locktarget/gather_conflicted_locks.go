@@ -14,9 +14,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// resolveLockFiles merges each .terraform.lock.hcl of the consumers that has a conflict, and returns their names. One side alone
-// would not do for a unit whose source is unknown, because nothing else upgrades its file. The merged file is then verified like any
-// committed one. A file that the user has edited or staged keeps its conflict, and reading the directory reports it.
+// resolveLockFiles merges both sides of each consumer's .terraform.lock.hcl that has a conflict, writes the files, and returns their names.
+// A check or a dry run does nothing. A file that the user has edited or staged keeps its conflict, and reading the directory reports it.
+//
+// Keeping one side would not do for a unit whose source is unknown, because nothing else upgrades its file. The merged file is later
+// verified like any committed one.
 func resolveLockFiles(ctx context.Context, co checkout, consumers []*pin.Consumer) (names []string, _ error) {
 	if !co.writes || co.DryRun {
 		return nil, nil
@@ -47,8 +49,8 @@ func resolveLockFiles(ctx context.Context, co checkout, consumers []*pin.Consume
 	return names, nil
 }
 
-// withLockFilesResolved gathers, and does so again if a conflict had to be resolved. That serves sync. The lock target resolves
-// conflicts while it gathers, so that --root can select their directories.
+// withLockFilesResolved calls gather, resolves the conflicts in .terraform.lock.hcl files, and calls gather again if there were any. Only
+// sync uses it. The lock target resolves conflicts while it gathers, so that --root can select their directories.
 func withLockFilesResolved(ctx context.Context, gather func() (gathered, error)) (gathered, error) {
 	g, err := gather()
 	if err != nil || !g.writes {
@@ -59,19 +61,19 @@ func withLockFilesResolved(ctx context.Context, gather func() (gathered, error))
 		return g, err
 	}
 	again, err := gather()
-	again.rules.resolved, again.mergedLocks = g.rules.resolved, merged // those files are written, so a gathering finds no conflict in them
+	again.rules.resolved, again.mergedLocks = g.rules.resolved, merged // the second gathering no longer sees these conflicts
 	return again, err
 }
 
-// conflictedLock is a .terraform.lock.hcl with conflict markers.
+// conflictedLock is a .terraform.lock.hcl or a locked.tfversions with conflict markers.
 type conflictedLock struct {
 	co   checkout
 	tree git.Runner
 	name string
 }
 
-// merge returns the file with the changes of both sides, given its text. It has none if the user has edited that text, if Git no longer
-// has the sides, or if a side is invalid.
+// merge returns the three-way merge of a .terraform.lock.hcl, whose present content is text. isMerged is false if the user has edited the
+// file, if Git's index no longer has both sides, or if a side is invalid.
 func (c conflictedLock) merge(ctx context.Context, text string) (merged []byte, isMerged bool) {
 	base, _ := c.read(ctx, ":1") // both sides may have added the file
 	ours, hasOurs := c.read(ctx, ":2")
@@ -104,8 +106,9 @@ func (c conflictedLock) read(ctx context.Context, revision string) (text string,
 	return normalText(text), true
 }
 
-// isAsGitLeftIt reports whether nobody has edited a conflict. Git's default strategy keeps its result in AUTO_MERGE. For the other ways to
-// a conflict, the merge is repeated, and compared side by side, since the markers depend on the command and on the user's settings.
+// isAsGitLeftIt reports whether text, which has conflict markers, is unedited since Git wrote it. Git's default strategy keeps its result
+// in AUTO_MERGE. Otherwise the merge of base, ours and theirs is repeated, and each side is compared separately, since the markers depend
+// on the command and on the user's settings.
 func (c conflictedLock) isAsGitLeftIt(ctx context.Context, text, base, ours, theirs string) bool {
 	if written, exists := c.read(ctx, "AUTO_MERGE"); exists && written == normalText(text) {
 		return true
@@ -131,7 +134,7 @@ func (c conflictedLock) isAsGitLeftIt(ctx context.Context, text, base, ours, the
 	return true
 }
 
-// normalText gives a text Unix line endings, and one at its end.
+// normalText returns text with Unix line endings, without surrounding white space, and with one final newline.
 func normalText(text string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")) + "\n"
 }

@@ -23,8 +23,10 @@ import (
 	"rules_tf_mirror/tools/internal/support/parallel"
 )
 
-// installedModules returns pin.Input.Installed. Only a run that writes and its forecast read .terraform, so a check has one verdict in
-// every checkout. An absolute TF_DATA_DIR is the same for all directories, so it says nothing about one of them.
+// installedModules returns the remote modules that the last init has installed, for each directory that has no record yet.
+//
+// It returns nil in a check, which must have the same verdict in every checkout: only a writing run and its forecast read .terraform. It
+// also returns nil for hand-written requirements, and for an absolute TF_DATA_DIR, which all directories share.
 func installedModules(ctx context.Context, g gathered) map[string][]pin.InstalledModule {
 	if !g.writes && !g.isForecast || g.input.HandWritten || filepath.IsAbs(g.Lock.DataDir) {
 		return nil
@@ -37,7 +39,7 @@ func installedModules(ctx context.Context, g gathered) map[string][]pin.Installe
 			hasUnit[c.LockDir()] = hasUnit[c.LockDir()] || c.IsUnit()
 		}
 	}
-	// The files beside a unit run in its copy.
+	// A module in a unit's directory runs in Terragrunt's copy, so only the unit is searched.
 	unlocked = slices.DeleteFunc(unlocked, func(c *pin.Consumer) bool { return hasUnit[c.LockDir()] && !c.IsUnit() })
 	found := parallel.Map(runtime.GOMAXPROCS(0), unlocked, func(c *pin.Consumer) []pin.InstalledModule {
 		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Lock.DataDir), g.Lock.Request.Tool)
@@ -49,8 +51,8 @@ func installedModules(ctx context.Context, g gathered) map[string][]pin.Installe
 	return byDir
 }
 
-// workingDirs returns the directories in which init may have run for a consumer. Terragrunt keeps the copies of a unit's former sources,
-// which are not among them.
+// workingDirs returns the absolute directories in which init may have run for a consumer: Terragrunt's cached copies of its present source,
+// and its own directory unless it has a source elsewhere. They need not exist. Cached copies of a unit's former sources are left out.
 func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 	dir := g.abs(c.LockDir())
 	var copies []string // relative to the unit's part of the download directory
@@ -81,7 +83,8 @@ func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 	return dirs
 }
 
-// copiesOfRemote returns the paths that Terragrunt may give a remote source. A registry's source may have been written without its host.
+// copiesOfRemote returns the paths under which Terragrunt may have cached a remote source, relative to the unit's part of the download
+// directory. A registry source has two, because it may have been written with or without its host.
 func copiesOfRemote(text string, tool provider.Tool) (copies []string) {
 	source, _ := module.ParseUnitSource(text, tool) // locking reports an invalid one
 	spellings := []string{source.String()}
@@ -96,7 +99,8 @@ func copiesOfRemote(text string, tool provider.Tool) (copies []string) {
 	return copies
 }
 
-// copiesOfLocal returns the paths that Terragrunt may give a local source. It copies the part before a "//", which may be any parent.
+// copiesOfLocal returns the paths under which Terragrunt may have cached the local directory source, relative to the unit's part of the
+// download directory. Terragrunt copies the part before a "//", so there is a path for each parent.
 func copiesOfLocal(source string) (copies []string) {
 	for _, dir := range slices.Compact([]string{source, fsutil.RealPath(source)}) {
 		for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
@@ -109,7 +113,8 @@ func copiesOfLocal(source string) (copies []string) {
 
 const moduleList = "modules.json"
 
-// lastModulesDir returns where the latest init in any of some directories has installed modules, or "".
+// lastModulesDir returns the .terraform/modules directory with the newest modules.json among dirs, or "" if none has that file. A dataDir
+// that is not empty replaces .terraform.
 func lastModulesDir(dirs []string, dataDir string) (last string) {
 	var written time.Time
 	for _, dir := range dirs {
@@ -121,8 +126,10 @@ func lastModulesDir(dirs []string, dataDir string) (last string) {
 	return last
 }
 
-// readInstalled omits the copies that our wrapper has put there. Without a record, it could only guess their versions. An adopted copy
-// is no guess if it has the version or commit of the download that it has replaced.
+// readInstalled returns the remote modules that the modules.json in dir lists, with their versions or commits.
+//
+// It omits the copies that our wrapper has installed, because without a record the wrapper could only guess their versions. A copy that has
+// replaced plain init's download counts, if it has the same version or commit.
 func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []pin.InstalledModule) {
 	if dir == "" {
 		return nil
@@ -157,7 +164,7 @@ func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []p
 	return all
 }
 
-// clonedCommit returns "" if a directory is no Git clone.
+// clonedCommit returns the commit that the Git clone in dir has checked out, or "" if dir is not a clone.
 func clonedCommit(ctx context.Context, dir string) string {
 	if !fsutil.Exists(filepath.Join(dir, ".git")) {
 		return ""

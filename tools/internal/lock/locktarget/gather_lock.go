@@ -12,7 +12,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// gatherForLock reads the directories in the lock target's requirements, and the files that record their versions.
+// gatherForLock reads the directories in the lock target's requirements, and the files that record their versions. A writing run first
+// resolves the merge conflicts in BUILD files and .terraform.lock.hcl files.
 func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, error) {
 	co, err := open(ctx, o.Options, o.MirrorJSON, writes)
 	if err != nil {
@@ -59,11 +60,13 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	return g, err
 }
 
-// rulesForLock returns the rules, which have a workspace if they list versions, or those of a requirement may.
+// rulesForLock reads the BUILD files, the directory tree and the Terragrunt units for the lock target. The result's workspace is nil unless
+// a rule lists versions, the workspace builds a provider, or a required path has rules that cannot be read. If another target writes
+// mirror_json, this one reads at most the tree.
 func rulesForLock(ctx context.Context, co checkout, required requirements) (r rules, err error) {
 	hasPatterns, relative := len(required.patterns) > 0, required.inWorkspace(co)
 	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
-		// The pins belong to the lock target that writes that file. The manifest lacks its entries if it has a conflict.
+		// The locked versions belong to the lock target that writes that file. The manifest lacks the file's entries if it has a conflict.
 		text, _ := mirrorjson.Read(co.abs(other))
 		r.hasUnread = git.FindConflict(text) != nil
 		if hasPatterns {
@@ -88,11 +91,11 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	w := r.workspace
 	written := w.Written()
 	r.unmanaged = written.Unmanaged
-	if hasPatterns { // a misspelled directive leaves nothing out
+	if hasPatterns { // warn of a misspelled directive, which excludes no directory
 		r.warnings = append(r.warnings, w.Errors...)
 	}
 	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
-		w.Warnings = nil // those of the walk are about targets, which only sync generates
+		w.Warnings = nil // the walk's warnings are about targets, which only sync generates
 		if r.units, err = readUnits(ctx, co, r.tree, required, &w.Findings); err != nil {
 			return r, err
 		}
@@ -109,7 +112,8 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	return r.withProblems(co, w.Problems), nil
 }
 
-// withProblems notes what could not be read of the BUILD files. Only a generated mirror is pruned.
+// withProblems returns r with a warning for each problem in reading BUILD files, and with hasUnread set if there is any, which prevents
+// pruning. Without a generated mirror_json nothing is pruned anyway, so r stays as it is.
 func (r rules) withProblems(co checkout, problems []string) rules {
 	if co.mirror.path == "" {
 		return r

@@ -20,17 +20,19 @@ import (
 
 const lockFile = ".terraform.lock.hcl"
 
-// lockFileName returns the path of a consumer's lock file in the workspace.
+// lockFileName returns the path of a consumer's .terraform.lock.hcl, relative to the workspace.
 func lockFileName(c *pin.Consumer) string { return c.LockFile() }
 
-// lockFiles are those in the directories of the consumers.
+// lockFiles describes the consumers' .terraform.lock.hcl files. A file that a root target has generated says so in its first line, the
+// "mark". Its versions select nothing, unlike those in the user's own file.
 type lockFiles struct {
 	versions map[string]map[string]string // by directory and source
-	users    map[string][]string          // directories, by the real path of a file that no run has generated
+	users    map[string][]string          // the directories that use each of the user's files, by the file's real path
 	unmarked []string                     // generated files that have lost their mark
 }
 
-// readLocks reads the lock files of the consumers, and notes in the locks of the scope whose each file is.
+// readLocks reads the .terraform.lock.hcl of each consumer, and notes in s.locks whether it is generated, untracked or shared through a
+// link. If plain init has removed a generated file's mark, the file's versions are discarded.
 func readLocks(ctx context.Context, co checkout, s scope, lists map[string]pin.Lists) (lockFiles, error) {
 	locks := lockFiles{versions: map[string]map[string]string{}, users: map[string][]string{}}
 	var owners []*pin.Consumer
@@ -61,7 +63,8 @@ func readLocks(ctx context.Context, co checkout, s scope, lists map[string]pin.L
 	return locks, cmp.Or(describeLocks(ctx, co, s.locks, owners, locks.users), readSourceLocks(ctx, co, s))
 }
 
-// readSourceLocks sets Lock.InSource. An invalid file selects nothing.
+// readSourceLocks sets Lock.InSource of each unit to the versions in the .terraform.lock.hcl of the unit's local source. It skips a file
+// that is untracked or invalid.
 func readSourceLocks(ctx context.Context, co checkout, s scope) error {
 	units := map[string][]*pin.Consumer{} // by file
 	for _, c := range s.consumers {
@@ -81,7 +84,8 @@ func readSourceLocks(ctx context.Context, co checkout, s scope) error {
 	return err
 }
 
-// overrulingSourceLocks warns of the units that do not run their locked versions.
+// overrulingSourceLocks returns warnings about the units that run another provider version than they have locked, because the
+// .terraform.lock.hcl of their local source takes precedence.
 func overrulingSourceLocks(plan *pin.Plan) (warnings []string) {
 	byDir, units := directoriesOf(plan.Consumers), map[string][]string{}
 	for _, c := range plan.Consumers {
@@ -101,7 +105,8 @@ func overrulingSourceLocks(plan *pin.Plan) (warnings []string) {
 	return distinct(warnings)
 }
 
-// hasLostMark reports whether a lock file that looks like the user's is a generated one.
+// hasLostMark reports whether a consumer's .terraform.lock.hcl, whose content is text, was generated and has since been rewritten by plain
+// init, so that it only looks like the user's file.
 func hasLostMark(ctx context.Context, co checkout, c *pin.Consumer, text []byte, lists map[string]pin.Lists) bool {
 	if !lockfile.HasToolHeader(text) {
 		return false
@@ -109,13 +114,14 @@ func hasLostMark(ctx context.Context, co checkout, c *pin.Consumer, text []byte,
 	return co.history(nil).HasLostMark(ctx, c, co.lockFileOf(c), text, lists)
 }
 
-// discardLock treats a consumer's lock file as a generated one.
+// discardLock marks a consumer's .terraform.lock.hcl as a generated file that has lost its mark, and clears the versions read from it.
 func discardLock(c *pin.Consumer, lock *pin.Lock) {
 	lock.HasLostMark = true
 	clear(c.Config.Locked)
 }
 
-// describeLocks completes the Lock of consumers that have a lock file which no run has generated.
+// describeLocks sets IsUntracked, IsEmpty and IsLinked in locks for owners, which are the consumers whose .terraform.lock.hcl is not
+// generated. users is as in lockFiles.
 func describeLocks(ctx context.Context, co checkout, locks locksOf, owners []*pin.Consumer, users map[string][]string) error {
 	files := xslices.Map(owners, co.lockFileOf)
 	untracked, err := lockfile.Untracked(ctx, co.dir, files)
@@ -140,7 +146,7 @@ func describeLocks(ctx context.Context, co checkout, locks locksOf, owners []*pi
 	return nil
 }
 
-// warnings names the files that have lost their mark.
+// warnings returns a warning for each generated .terraform.lock.hcl whose first line plain init has removed.
 func (l lockFiles) warnings() (warnings []string) {
 	for _, name := range l.unmarked {
 		warnings = append(warnings, name+" was generated, and plain init has dropped the first line, which says so. Sync restores that "+
@@ -149,7 +155,7 @@ func (l lockFiles) warnings() (warnings []string) {
 	return warnings
 }
 
-// restoreMarks makes the discarded lock files generated ones again, so that they pin nothing in any checkout.
+// restoreMarks rewrites each generated .terraform.lock.hcl that has lost its first line, so that it selects no version in any checkout.
 func (l lockFiles) restoreMarks(co checkout) error {
 	tool := co.Lock.Request.Tool
 	for _, name := range l.unmarked {
@@ -164,8 +170,9 @@ func (l lockFiles) restoreMarks(co checkout) error {
 	return nil
 }
 
-// unconvertedLocks returns the directories whose committed lock file has a provider only as the other tool has locked it. The first run
-// after a switch would otherwise change that file. One that directories share through a link cannot be rewritten.
+// unconvertedLocks returns the directories whose committed .terraform.lock.hcl has a required provider only under the other tool's address,
+// as after a switch from Terraform to OpenTofu. The first init would otherwise change that file. It omits units, and files that are shared
+// through a link, which cannot be rewritten.
 func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Consumer) {
 	for _, c := range plan.Consumers {
 		if c.IsRoot || !c.IsValid() || len(c.Config.Locked) == 0 || c.Lock.IsUntracked || c.Lock.IsLinked || c.Unit != nil {
@@ -185,8 +192,8 @@ func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Consumer) {
 	return dirs
 }
 
-// checkLinks refuses to rewrite the user's lock file for one of several directories that have it. That would drop the providers of
-// the others, and change their versions.
+// checkLinks fails if a stale consumer shares its .terraform.lock.hcl with other directories through a symbolic link. Rewriting the file
+// for one directory would drop the providers of the others, and change their versions.
 func (l lockFiles) checkLinks(co checkout, stale []*pin.Consumer) error {
 	for _, c := range stale {
 		if c.Lock.IsLinked {
@@ -198,7 +205,8 @@ func (l lockFiles) checkLinks(co checkout, stale []*pin.Consumer) error {
 	return nil
 }
 
-// overruledLocks names the untracked lock files that disagree with the pins of their roots.
+// overruledLocks returns a warning for each provider whose locked version differs from that in the directory's untracked
+// .terraform.lock.hcl. The locked version wins.
 func overruledLocks(plan *pin.Plan) (warnings []string) {
 	for _, c := range plan.Consumers {
 		if !c.IsReported() {

@@ -17,14 +17,16 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// ErrReadsNothing stops a lock target that is cut off from the directories. It would take them to require nothing, and so empty the lock
-// file, or pass a check although their requirements are not locked.
+// ErrReadsNothing stops a lock target whose requirements reach no directory. The target would conclude that nothing is required, and so
+// empty the lock file, or pass a check although the directories are not locked.
 var ErrReadsNothing = errors.New("this target reads no directory")
 
-// ErrWritesUnreadFile stops a lock target that is cut off from the extension. Its check would pass, although no build has those versions.
+// ErrWritesUnreadFile stops a lock target that writes a mirror_json which the extension does not read. Its check would pass, although no
+// build has those versions.
 var ErrWritesUnreadFile = errors.New("this target writes a file that tf.download does not read")
 
-// checkReadsSomething fails unless the requirements of directories reach the extension, or the workspace does not depend on that.
+// checkReadsSomething fails if the lock target is misconfigured so that the directories' requirements cannot reach the extension: it writes
+// a mirror_json that tf.download does not read, its patterns match nothing, or it writes no mirror_json although the workspace needs one.
 func checkReadsSomething(ctx context.Context, g gathered) error {
 	if g.mirror.path != "" {
 		return cmp.Or(checkFileIsRead(g), checkPatternsMatch(g))
@@ -37,7 +39,7 @@ func checkReadsSomething(ctx context.Context, g gathered) error {
 	file, _ := mirrorjson.Parse(text)
 	isGenerated := file.IsGenerated() || g.isMirrorUnread
 	switch {
-	case !isGenerated && locksUnlisted(g): // which this run would remove
+	case !isGenerated && locksUnlisted(g): // this run would remove those packages
 	case len(g.scope.dependencyLocks) > 0, len(request.OtherMirrorJSON) > 0:
 		return nil // such a target complements those that write the files
 	case !isGenerated && !hasDirectories(ctx, g.checkout):
@@ -48,7 +50,8 @@ func checkReadsSomething(ctx context.Context, g gathered) error {
 		ErrReadsNothing, request.MirrorJSON)
 }
 
-// checkFileIsRead notices a mirror_json of the target that MODULE.bazel does not name, so that the extension reads the default file.
+// checkFileIsRead fails if the lock target writes another mirror_json than the extension reads. That happens if MODULE.bazel does not name
+// the target's file, so that the extension reads the default one.
 func checkFileIsRead(g gathered) error {
 	request, name := g.Lock.Request, g.mirror.name
 	isOfLocalModule := func(file string) bool {
@@ -63,8 +66,8 @@ func checkFileIsRead(g gathered) error {
 		ErrWritesUnreadFile, name, request.MirrorJSON)
 }
 
-// checkPatternsMatch notices patterns that are misspelled, or whose directories were renamed. The pattern of the whole workspace misses no
-// directory, so the last one can be deleted.
+// checkPatternsMatch fails if the lock target finds no directory although mirror_json has generated lines, as after a typo in a pattern or
+// a rename. The pattern of the whole workspace always passes, so that the last directory can be deleted.
 func checkPatternsMatch(g gathered) error {
 	patterns := g.scope.patterns
 	isGathered := func(c *pin.Consumer) bool { return c.Gathered }
@@ -77,8 +80,8 @@ func checkPatternsMatch(g gathered) error {
 		ErrReadsNothing, patterns[0], g.mirror.name)
 }
 
-// locksUnlisted reports whether the lock file has a provider that the request lacks, or a module although the request has none. Only the
-// facts name the modules that a requested one calls.
+// locksUnlisted reports whether MODULE.bazel.lock has a package of a provider that the manifest does not list, or of any module although
+// the manifest lists none. Modules are not compared one by one, because only the facts name the nested ones.
 func locksUnlisted(g gathered) bool {
 	listed := providerVersions(pin.EntriesOf(g.Lock.Request, nil))
 	return slices.ContainsFunc(slices.Collect(maps.Keys(g.facts)), func(key string) bool {
@@ -93,7 +96,7 @@ func locksUnlisted(g gathered) bool {
 	})
 }
 
-// hasDirectories reports whether a workspace has modules or Terragrunt units, or may have.
+// hasDirectories reports whether the workspace has any Terraform module or Terragrunt unit. It is true if the workspace cannot be read.
 func hasDirectories(ctx context.Context, co checkout) bool {
 	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
 	return err != nil || len(tree.Configured) > 0 || tgunits.Exist(tree)

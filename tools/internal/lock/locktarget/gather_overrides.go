@@ -11,8 +11,8 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 )
 
-// skipsOverride returns the config.Options.SkipsOverride of a run. An override file that Git ignores stays out of the lock, because
-// other checkouts lack it.
+// skipsOverride returns a function for config.Options.SkipsOverride that reports whether Git ignores a file, or nil without a tree. An
+// ignored override file must not affect the locked versions, because other checkouts lack it.
 func (co checkout) skipsOverride(tree *buildtree.Tree) func(path string) bool {
 	if tree == nil {
 		return nil
@@ -20,7 +20,7 @@ func (co checkout) skipsOverride(tree *buildtree.Tree) func(path string) bool {
 	return func(name string) bool { return tree.Ignored[co.relative(name)] }
 }
 
-// overrideWarnings names the override files that Git ignores, and that change a requirement.
+// overrideWarnings returns a warning for each override file that Git ignores, and that changes which providers or modules are required.
 func overrideWarnings(g gathered) (warnings []string) {
 	if g.rules.tree == nil {
 		return nil
@@ -42,7 +42,7 @@ func overrideWarnings(g gathered) (warnings []string) {
 	return warnings
 }
 
-// changesRequirement reads the directory of an override file with and without it.
+// changesRequirement reports whether the override file name changes the provider constraints or remote module calls of its directory.
 func changesRequirement(co checkout, name string) bool {
 	with := config.Job{Dir: co.abs(path.Dir(name)), Options: config.Options{
 		Tool: co.Lock.Request.Tool, Base: co.dir, Install: config.InstallNothing, Remote: func(config.RemoteCall) *config.Remote { return nil },
@@ -52,7 +52,8 @@ func changesRequirement(co checkout, name string) bool {
 	return !maps.Equal(requirementsOf(with), requirementsOf(without))
 }
 
-// requirementsOf returns the constraints of a directory by provider, and its remote modules by call.
+// requirementsOf reads a directory, and returns one map with the constraint of each provider, and the source and version of each remote
+// call.
 func requirementsOf(job config.Job) map[string]string {
 	read := config.ReadAll([]config.Job{job})[0]
 	required := map[string]string{}

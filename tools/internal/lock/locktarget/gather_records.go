@@ -19,19 +19,22 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// records are those that a run answers for. It leaves any other alone, such as that of a directory outside the requirements.
+// records says where the records that a run maintains are stored. The run leaves other records alone, such as that of a directory outside
+// the lock target's requirements.
 type records struct {
-	files map[string]*versionsFile // that it may write, by directory
-	homes map[string]string        // the directory of the file that has each record, by the path under which the record is stored
+	files map[string]*versionsFile // the locked.tfversions files that the run may write, by directory
+	homes map[string]string        // by a record's stored path: the directory of the file that holds it
 
-	doubled   []string // the directories of the files with a second record of a directory that says nothing else
-	leftAlone map[string]bool
+	doubled   []string        // the directories of the files that hold a redundant second record of some directory
+	leftAlone map[string]bool // the directories outside the run whose records are in those files
 }
 
-// errOrphan stops a run that would have to guess where the code of a directory has gone.
+// errOrphan stops a run that finds a locked.tfversions without code beside it. The run would have to guess where the code has gone.
 var errOrphan = errors.New("has no configuration beside it")
 
-// findRecords returns the records of the scope, under the paths that they are stored with. gone has those without a configuration.
+// findRecords picks from the loaded locked.tfversions files the records that this run maintains. It returns where they are stored, the
+// records by directory before any move is applied, and the directories among them that no longer have a configuration. absent has the
+// directories that are not checked out. It fails for an invalid file, or for two contradicting records of one directory.
 func findRecords(g gathered, absent map[string]bool) (r records, book tfversions.Book, gone map[string]bool, err error) {
 	r = records{files: map[string]*versionsFile{}, homes: map[string]string{}, leftAlone: map[string]bool{}}
 	book, gone = tfversions.Book{}, map[string]bool{}
@@ -54,7 +57,7 @@ func findRecords(g gathered, absent map[string]bool) (r records, book tfversions
 				r.leftAlone[dir] = true
 			case winner == record:
 				book[dir], r.homes[dir], gone[dir] = record, home, isGone
-			case winner.Role == tfversions.GeneratedUnit && record.Role == tfversions.InOwnFile && stacks[dir] != "": // it is that of its template
+			case winner.Role == tfversions.GeneratedUnit && record.Role == tfversions.InOwnFile && stacks[dir] != "": // a copy from the template
 			case record.Role == tfversions.SharedModule, winner.SaysAlike(record): // a killed run leaves two equal ones
 				r.doubled = append(r.doubled, home)
 			default:
@@ -66,7 +69,8 @@ func findRecords(g gathered, absent map[string]bool) (r records, book tfversions
 	return r, book, gone, nil
 }
 
-// readDirectories returns those that can have a record, and those of their stack files.
+// readDirectories returns the directories whose records this run maintains: those of consumers, units and stack files, and the test
+// directories under a pattern. A directory counts only if its value is true.
 func readDirectories(g gathered) map[string]bool {
 	dirs := maps.Clone(g.rules.units.Unlocked)
 	if dirs == nil {
@@ -81,7 +85,7 @@ func readDirectories(g gathered) map[string]bool {
 	for _, stack := range stackFiles(g) {
 		dirs[path.Dir(stack)] = true
 	}
-	for _, d := range cmp.Or(g.rules.tree, &buildtree.Tree{}).All { // they may have lost their last unit or their last remote call
+	for _, d := range cmp.Or(g.rules.tree, &buildtree.Tree{}).All { // a stack or test directory may have lost its last unit or remote call
 		isCovered := g.scope.patterns.Match(d.Path) && !d.IsFixture()
 		if isCovered && (d.HasTestFiles || slices.Contains(d.Files, filekind.StackFile) && d.Settings().Terragrunt != buildtree.Off) {
 			dirs[d.Path] = dirs[d.Path] || len(d.Configuration) == 0
@@ -110,14 +114,16 @@ func (g gathered) isLeftBehind(dir string) bool {
 	return d != nil && !d.IsFixture() && g.scope.patterns.Match(dir) && !g.hasConfiguration(dir)
 }
 
-// hasConfiguration looks at the disk, because the tree lacks excluded files.
+// hasConfiguration reports whether dir has a Terraform or OpenTofu file, a Terragrunt unit or a stack file. It looks at the disk, because
+// the tree lacks excluded files.
 func (co checkout) hasConfiguration(dir string) bool {
 	return slices.ContainsFunc(fsutil.Names(co.abs(dir)), func(name string) bool { // Git leaves ignored files behind
 		return filekind.IsConfiguration(name, provider.OpenTofu) || filekind.IsUnitFile(name) || name == filekind.StackFile
 	})
 }
 
-// addRecords completes the files and the input of a run with the records of the working tree, under their present paths.
+// addRecords puts the working tree's records into files.Book, with moves applied and the former format converted. It also sets g.records
+// and g.input.Gone. It fails if a directory's own locked.tfversions has no code beside it, unless --deleted names the directory.
 func (g *gathered) addRecords(files *pin.Files) error {
 	if g.mirror.path == "" {
 		return nil
@@ -143,7 +149,8 @@ func (g *gathered) addRecords(files *pin.Files) error {
 	return nil
 }
 
-// pastRecords returns a reader of other commits that also reads their records.
+// pastRecords is like history, but the reader also reads the locked.tfversions files of a commit. It ignores the directories whose records
+// this run does not maintain. present has the records of the working tree.
 func (g gathered) pastRecords(consumers []*pin.Consumer, present tfversions.Book) history.Reader {
 	w := g.history(consumers)
 	w.Present = present
@@ -154,7 +161,8 @@ func (g gathered) pastRecords(consumers []*pin.Consumer, present tfversions.Book
 	return w
 }
 
-// blocksOfAbsent returns pin.Input.OfAbsent. The lines of mirror_json cannot tell, because one may be a version that was rolled back.
+// blocksOfAbsent returns the versions that HEAD's records require for the directories that are not checked out, except shared modules. The
+// lines of mirror_json cannot tell that, because a line may have a version that was rolled back.
 func (g gathered) blocksOfAbsent(ctx context.Context) (blocks tfversions.Blocks) {
 	if len(g.input.Absent) == 0 {
 		return nil

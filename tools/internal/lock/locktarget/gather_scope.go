@@ -16,17 +16,17 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// requirements are the root modules of the lock target.
+// requirements say which directories the lock target reads, and which .terraform.lock.hcl files it writes.
 type requirements struct {
 	paths     []string // directories or single files
 	lockFiles []string
 
-	patterns     buildtree.Patterns // that are read
-	lockPatterns buildtree.Patterns // those of them whose directories get lock files
+	patterns     buildtree.Patterns // the patterns whose directories are read
+	lockPatterns buildtree.Patterns // the patterns whose directories get a .terraform.lock.hcl
 }
 
-// parseRequirements sets the patterns apart. That of a lock file is in place of its directory. Without mirror_json, only the directories
-// of lock files are read.
+// parseRequirements separates patterns, such as live/..., from plain paths in the lock target's two lists. In lockFiles, a pattern takes
+// the place of the directory, as in live/.../.terraform.lock.hcl. Without mirror_json, only the patterns of lockFiles are read.
 func parseRequirements(co checkout, paths, lockFiles []string) (r requirements) {
 	patternOf := func(name string) (dir string, isPattern bool) {
 		_, isPattern = buildtree.PatternDir(filepath.ToSlash(name))
@@ -60,14 +60,14 @@ func (r requirements) inWorkspace(co checkout) buildtree.Requirements {
 // scope is what a run chooses versions for.
 type scope struct {
 	consumers       []*pin.Consumer
-	patterns        buildtree.Patterns // that mirror_json gathers
-	dependencyLocks []string           // the lock files of the requirements, unless their rules are hidden
-	lockPaths       map[string]string  // the lock files as the lock target names them, by directory
-	locks           locksOf            // so far; gather completes them, and gives them to the consumers
+	patterns        buildtree.Patterns // whose directories are locked in mirror_json; nil without that file
+	dependencyLocks []string           // the .terraform.lock.hcl files to write, unless their rules are hidden
+	lockPaths       map[string]string  // the paths of such files as the lock target names them, by directory
+	locks           locksOf            // incomplete; gather completes them, and gives them to the consumers
 	warnings        []string
 }
 
-// locksOf says whose the lock file of each consumer is.
+// locksOf describes each consumer's .terraform.lock.hcl, such as whether Git tracks it and whether the lock target writes it.
 type locksOf map[*pin.Consumer]*pin.Lock
 
 // reach says how the requirements of the lock target lead to a directory.
@@ -79,7 +79,8 @@ const (
 	byPattern
 )
 
-// findScope returns the consumers that sync manages, those of the other directories that the lock target names or matches, and the units.
+// findScope returns the consumers to choose versions for: those that sync manages, the other directories that the requirements name or
+// match, their test directories, and the Terragrunt units. It also notes which .terraform.lock.hcl files the lock target writes.
 func findScope(ctx context.Context, co checkout, r rules, cmd command, required requirements) (scope, error) {
 	matched := matchedDirectories(r, required.patterns)
 	consumers := managedConsumers(co, r, cmd, required.paths, matched)
@@ -128,7 +129,7 @@ func findScope(ctx context.Context, co checkout, r rules, cmd command, required 
 	return s, nil
 }
 
-// directoriesOf returns the first consumer of each directory, without the roots.
+// directoriesOf indexes consumers by Dir. It skips root targets, and keeps the first consumer if several have the same Dir.
 func directoriesOf(consumers []*pin.Consumer) map[string]*pin.Consumer {
 	byDir := map[string]*pin.Consumer{}
 	for _, c := range consumers {
@@ -139,7 +140,7 @@ func directoriesOf(consumers []*pin.Consumer) map[string]*pin.Consumer {
 	return byDir
 }
 
-// matchedDirectories returns the modules that patterns stand for.
+// matchedDirectories returns the directories with Terraform files that match patterns, except those whose rules cannot be read.
 func matchedDirectories(r rules, patterns buildtree.Patterns) []*buildtree.Directory {
 	if len(patterns) == 0 {
 		return nil
@@ -149,7 +150,7 @@ func matchedDirectories(r rules, patterns buildtree.Patterns) []*buildtree.Direc
 	})
 }
 
-// emptyPatterns warns of those that are probably misspelled.
+// emptyPatterns returns a warning for each pattern whose top directory is missing, excluded, or in a Git submodule that is not checked out.
 func emptyPatterns(r rules, patterns buildtree.Patterns) (warnings []string) {
 	for _, dir := range patterns {
 		if git.InAbsentSubmodule(r.tree.Abs(dir)) {
@@ -161,7 +162,8 @@ func emptyPatterns(r rules, patterns buildtree.Patterns) (warnings []string) {
 	return warnings
 }
 
-// managedConsumers returns the modules and the roots that sync manages.
+// managedConsumers returns a consumer for each module and root target whose rule sync manages. paths and matched tell which of them the
+// lock target covers.
 func managedConsumers(co checkout, r rules, cmd command, paths []string, matched []*buildtree.Directory) []*pin.Consumer {
 	if r.workspace == nil {
 		return nil
@@ -178,7 +180,7 @@ func managedConsumers(co checkout, r rules, cmd command, paths []string, matched
 	})
 }
 
-// readUnmanaged returns a consumer for each path and each matched directory that has none yet.
+// readUnmanaged reads the configuration of each listed path and matched directory that is not among managed, and returns their consumers.
 func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string, matched []*buildtree.Directory) ([]*pin.Consumer, error) {
 	byDir := directoriesOf(managed)
 	o := config.Options{
@@ -223,8 +225,8 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string
 	return consumers, nil
 }
 
-// scopeOf says how the lock target covers a directory. Under a pattern, one without a label gets what sync knows of the modules that it
-// manages, so that both choose the same versions.
+// scopeOf returns how the lock target covers dir. label is empty if sync does not manage the directory. Under a pattern, such a directory
+// gets IsRootless unless it is deployed, as sync would decide, so that both commands choose the same versions.
 func (r rules) scopeOf(co checkout, dir, label string, read *config.Directory, how reach) pin.Scope {
 	s := pin.Scope{Gathered: how != unreached, IsMatched: how == byPattern && co.mirror.path != ""}
 	s.CopiesFrom = r.units.CopiesFrom[pin.LockDirOf(dir)]
@@ -235,8 +237,9 @@ func (r rules) scopeOf(co checkout, dir, label string, read *config.Directory, h
 	return s
 }
 
-// matchedLockFiles returns those that lock_files writes for some directories under a pattern. A module that is only called gets none,
-// unless it has committed one. Nor does a Terragrunt unit, whose requirements its directory does not tell.
+// matchedLockFiles returns the paths of the .terraform.lock.hcl files that lock_files writes for the matched directories. A module that is
+// only called by others gets no file, unless it has committed one. It also skips invalid directories, and Terragrunt units, whose directory
+// does not show their requirements.
 func matchedLockFiles(
 	ctx context.Context, co checkout, consumers []*pin.Consumer, matched []*buildtree.Directory,
 ) (files []string, err error) {
@@ -260,7 +263,8 @@ func matchedLockFiles(
 	return append(files, slices.DeleteFunc(ofLibraries, func(name string) bool { return isUntracked[name] })...), err
 }
 
-// calledDirectories returns those that another directory calls, or that a unit has as its source or copies files from.
+// calledDirectories returns the local directories that a consumer calls as a module, or that a unit uses as its source or copies files
+// from.
 func calledDirectories(co checkout, consumers []*pin.Consumer) map[string]bool {
 	isCalled := map[string]bool{}
 	for _, c := range consumers {
@@ -279,7 +283,7 @@ func calledDirectories(co checkout, consumers []*pin.Consumer) map[string]bool {
 	return isCalled
 }
 
-// directories returns those of the paths, relative to the workspace.
+// directories returns the directory of each of r.paths, relative to the workspace. A path that names a file gives its parent.
 func (r requirements) directories(co checkout) (dirs []string) {
 	return xslices.Map(lockFilesOf(r.paths), func(name string) string { return path.Dir(co.relative(name)) })
 }

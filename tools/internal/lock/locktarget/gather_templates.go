@@ -14,7 +14,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// templateReader returns tgunits.Options.ReadTemplate.
+// templateReader returns a function that reads the text of a locked remote template of a Terragrunt stack. The function uses Bazel's
+// repository caches before it downloads the package.
 func (co checkout) templateReader(ctx context.Context) func(fact.Module, string) (*fact.Template, error) {
 	shelf := module.Shelf{Tool: co.Lock.Request.Tool, Facts: co.facts, Source: co.Lock.Source}
 	shelf.Cached = func(sha256 string) []string {
@@ -25,7 +26,8 @@ func (co checkout) templateReader(ctx context.Context) func(fact.Module, string)
 	}
 }
 
-// hasFetchedUnavailable reports whether an upgrade has downloaded a template that its locked package could not supply.
+// hasFetchedUnavailable reports whether a template that could not be read while gathering has been downloaded since, as by an upgrade.
+// Reading the checkout again would then succeed.
 func hasFetchedUnavailable(g gathered) bool {
 	return slices.ContainsFunc(g.rules.units.Unavailable, func(u tgunits.Unavailable) bool { return g.texts.Has(u.Digest) })
 }
@@ -36,7 +38,7 @@ func unavailableTemplate(g gathered, plan *pin.Plan) error {
 	return xslices.Find(g.rules.units.Unavailable, isSelected).Err
 }
 
-// unavailableRows returns a row for each package whose templates could not be read.
+// unavailableRows returns a failed row of the report for each remote package whose stack templates could not be read.
 func unavailableRows(g gathered) (rows []verifier.Row) {
 	isReported := map[string]bool{}
 	for _, u := range g.rules.units.Unavailable {

@@ -11,7 +11,8 @@ import (
 // stacksSuffix matches the end of a file name of Terraform Stacks. tfstack is the former name of tfcomponent.
 var stacksSuffix = lazyregexp.New(`\.tf(component|deploy|stack)\.(hcl|json)$`)
 
-// unlockedStacks warns of the Terraform Stacks under the patterns. The directives that it offers leave their local modules in the lock.
+// unlockedStacks returns one warning if the patterns match files of Terraform Stacks, which cannot be locked. The warning offers directives
+// that exclude only those files, so that the stacks' local modules stay locked.
 func unlockedStacks(r rules, patterns buildtree.Patterns) []string {
 	if len(patterns) == 0 {
 		return nil

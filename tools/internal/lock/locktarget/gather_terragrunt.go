@@ -15,7 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// readUnits reads the Terragrunt units under the directive or the patterns.
+// readUnits reads the Terragrunt units that a directive enables and, if the run maintains a mirror_json, those under the required patterns.
 func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
 	o := tgunits.Options{Book: co.versions.roughBook(), Remote: co.remote(), SkipsTests: mayIgnoreTests(co.Lock.Request)}
 	o.Templates, o.ReadTemplate = co.templates, co.templateReader(ctx)
@@ -25,19 +25,22 @@ func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required req
 	return tgunits.Read(ctx, t, o, f)
 }
 
-// mayIgnoreTests reports whether a unit may run a Terraform that reads no test files. That of tf.local may, unless its version is stated.
+// mayIgnoreTests reports whether the workspace may run a Terraform before 1.6, which reads no test files. The binary of tf.local counts as
+// that old unless its version is stated.
 func mayIgnoreTests(request *fact.Request) bool {
 	local := fact.Tool{Name: string(request.Tool), Version: cmp.Or(request.ToolVersion, "< 1.6")}
 	return request.LocalTool != "" && predatesTests(local) || slices.ContainsFunc(request.Tools, predatesTests)
 }
 
+// predatesTests reports whether tool is Terraform, with a version or constraint that allows only releases before 1.6.
 func predatesTests(tool fact.Tool) bool {
 	later, err := provider.ParseConstraint(tool.Version + ", >= 1.6")
 	return tool.Name == string(provider.Terraform) && err == nil && !later.Satisfiable()
 }
 
-// markUnitLocks notes which lock files of units lock_files completes. It creates none. Without a pattern a check does not ask for that,
-// because earlier revisions did not write them.
+// markUnitLocks sets IsWritten for the units whose existing .terraform.lock.hcl is updated for lock_files; no file is created for a unit.
+// If the target has only paths and no pattern, a check leaves those files alone, because earlier releases did not write them. A unit and
+// the module in its directory, which modules has, share the file, so the flag also passes between them.
 func markUnitLocks(co checkout, locks locksOf, units []*pin.Consumer, modules map[string]*pin.Consumer, required requirements) {
 	for _, c := range units {
 		isAsked := required.lockPatterns.Match(c.LockDir()) && c.IsMatched || co.writes && len(required.lockFiles) > 0
@@ -49,7 +52,8 @@ func markUnitLocks(co checkout, locks locksOf, units []*pin.Consumer, modules ma
 	}
 }
 
-// unreachedUnits warns an upgrade by a target without requirements, which is what sync leaves in a workspace of units alone.
+// unreachedUnits returns a warning if --upgrade is run by a lock target without mirror_json, in a workspace with Terragrunt units and a
+// generated mirror_json. Such a target upgrades no unit. It is what sync leaves in a workspace that has only units.
 func unreachedUnits(ctx context.Context, g gathered) []string {
 	name := g.Lock.Request.MirrorJSON
 	if g.mirror.path != "" || name == "" || !g.input.Upgrade.IsRequested() {
@@ -64,7 +68,8 @@ func unreachedUnits(ctx context.Context, g gathered) []string {
 		"    mirror_json = %q,\n    requirements = [\"...\"],", lockFile, name)}
 }
 
-// withUnitEntries adds the directories of units to the holders of retained entries.
+// withUnitEntries returns a copy of ofRoots, which maps each retained entry of the mirror to the root targets that need it. The copy also
+// has the directories of the units whose .terraform.lock.hcl needs an entry.
 func withUnitEntries(ofRoots map[string][]string, plan *pin.Plan) map[string][]string {
 	all := map[string][]string{}
 	maps.Copy(all, ofRoots)

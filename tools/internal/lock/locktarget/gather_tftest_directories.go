@@ -9,9 +9,11 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// readTestDirectories returns a consumer for each directory, such as net/tests/unit, whose tests call a remote module, and that the tool
-// reads only with -test-directory. It is not part of the module under test, whose plain init knows nothing of it: its constraints must not
-// move a deployed version, and `init -lockfile=readonly` would reject its providers in the module's lock file.
+// readTestDirectories returns a consumer for each test directory, such as net/tests/unit, that belongs to a matched module, calls a remote
+// module, and is read only with -test-directory.
+//
+// The directory is a separate consumer because the module's plain init does not read it. Its constraints must not change a deployed
+// version, and `init -lockfile=readonly` would reject its providers in the module's .terraform.lock.hcl.
 func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (consumers []*pin.Consumer) {
 	if co.mirror.path == "" || len(matched) == 0 {
 		return nil
@@ -39,8 +41,8 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 	return consumers
 }
 
-// moduleUnderTest returns the nearest module above a directory that has tests and no configuration. It returns nil for any other
-// directory, and for a module's default test directory, which is read with the module.
+// moduleUnderTest returns the nearest module above d, if d has test files and no configuration. It returns nil for any other directory, and
+// for a module's default directory "tests", which is read with the module.
 func moduleUnderTest(tree *buildtree.Tree, d *buildtree.Directory) *buildtree.Directory {
 	if !d.HasTestFiles || len(d.Configuration) > 0 || d.IsFixture() {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// toolVersion returns the version of the default toolchain, or "" if it is unknown. Only the binary of tf.local has to be asked.
+// toolVersion returns the version of the default Terraform or OpenTofu, or "" if it is unknown. For tf.local, it runs the binary to find
+// out.
 func toolVersion(ctx context.Context, request *fact.Request, facts fact.Facts) string {
 	binary := request.LocalTool
 	switch {
@@ -43,6 +44,7 @@ func selectedVersion(request *fact.Request, facts fact.Facts) string {
 	return selectionOf(request.Tools[0], facts)
 }
 
+// selectionOf returns the version that the facts select for a tool's version constraint, or "" if they select none.
 func selectionOf(tool fact.Tool, facts fact.Facts) string {
 	constraint, err := provider.ParseConstraint(tool.Version)
 	if err != nil {
