@@ -11,14 +11,14 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// Alternative is a first version of some directories, for which the user may have expected another. From then on the directories keep
-// their version, so only one lock reports it.
+// Alternative is a version that some directories get for the first time, where the user may have expected another. The directories keep
+// that version from then on, so only one run reports it.
 type Alternative struct {
 	Surprise
 	Dirs []string
 }
 
-// Surprise is what the directories of an Alternative have in common.
+// Surprise is an unexpected version and the reason for it. Directories with an equal Surprise share one Alternative.
 type Surprise struct {
 	Reason          Reason
 	Source, Version string
@@ -31,10 +31,10 @@ type Reason int
 
 // The values of Reason.
 const (
-	FromUntrackedFile      Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
-	FromInit                                 // so has its .terraform, for a module's version or commit
+	FromUntrackedFile      Reason = iota + 1 // an untracked .terraform.lock.hcl has decided for the whole team
+	FromInit                                 // the local .terraform has decided a module's version or commit
 	OtherIsInstalled                         // the directory has run with another version of a module so far, which it cannot keep
-	OtherCommitIsInstalled                   // likewise for a Git ref
+	OtherCommitIsInstalled                   // as OtherIsInstalled, for the commit of a Git ref
 	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
 	WasLockedBefore                          // a requirement has returned with its version, which may be old
 )
@@ -46,7 +46,8 @@ func additionOf(c *pin.Consumer, use pin.Use) addition {
 	return addition{c.Name(), use.Source, use.Version}
 }
 
-// alternatives looks at the versions that a lock adds to directories. Sync reports those of root targets, as pin.FirstPin.
+// alternatives returns the first versions among the pending changes that may surprise the user, grouped by reason and version. It skips
+// shared modules, exact constraints, and directories with a rule, whose first versions sync reports as pin.FirstPin.
 func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
 	if plan.HandWritten {
 		return nil
@@ -87,7 +88,8 @@ func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all 
 	return all
 }
 
-// surpriseOfCommit is surpriseOf for the first commit of a Git ref.
+// surpriseOfCommit returns why a directory's first commit of a Git ref may surprise: init had installed another commit, or the installed
+// commit is kept although the branch has moved on. Otherwise the result has no Reason.
 func surpriseOfCommit(plan *pin.Plan, consumer *pin.Consumer, c resolution.Change) Surprise {
 	s := Surprise{Source: c.Source, Version: c.New}
 	installed := plan.InstalledCommits(consumer, c.Source)
@@ -103,8 +105,8 @@ func surpriseOfCommit(plan *pin.Plan, consumer *pin.Consumer, c resolution.Chang
 	return s
 }
 
-// replacedVersions returns the installed versions that give way to that of a use. Facts do not say which nested call a copy belongs to,
-// so a version that another nested call has is taken for that call's.
+// replacedVersions returns the versions of a module call that init has installed, and that differ from the chosen version. Facts do not say
+// which nested call an installed copy belongs to, so for a nested call it omits the versions that another nested call has chosen.
 func replacedVersions(plan *pin.Plan, c *pin.Consumer, use pin.Use) []string {
 	return slices.DeleteFunc(plan.InstalledVersions(c, use), func(version string) bool {
 		return version == use.Version || use.Call.IsNested && slices.ContainsFunc(plan.Versions[c], func(other pin.Use) bool {
@@ -113,7 +115,9 @@ func replacedVersions(plan *pin.Plan, c *pin.Consumer, use pin.Use) []string {
 	})
 }
 
-// surpriseOf returns one without a Reason if the version needs no explanation.
+// surpriseOf returns why the first version of a use may surprise, such as that an untracked file has selected it, or that other directories
+// use another allowed version. The result has no Reason if the version needs no explanation. rule has selected the version, replaced comes
+// from replacedVersions, and locked from earlierUsers.
 func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, replaced []string, locked users) Surprise {
 	s := Surprise{Source: use.Source, Version: use.Version}
 	others := locked.allowedBesides(use)
@@ -139,10 +143,11 @@ func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, replaced []s
 	return s
 }
 
-// users has the directories of each version of one source.
+// users maps each version of one source to the directories that use it.
 type users map[string][]string
 
-// earlierUsers returns the versions that were in use before the run by source, with the directories that had them and keep them.
+// earlierUsers returns, by source and version, the directories that had that version before the run and keep it. The version of a
+// hand-written entry is included even if it has no directory.
 func earlierUsers(plan *pin.Plan, consumers []*pin.Consumer, added map[addition]resolution.Rule) map[string]users {
 	all := map[string]users{}
 	add := func(source, version string, dirs ...string) {
@@ -164,7 +169,7 @@ func earlierUsers(plan *pin.Plan, consumers []*pin.Consumer, added map[addition]
 	return all
 }
 
-// allowedBesides returns the versions that a use could have instead of its own.
+// allowedBesides returns the versions in u that the constraints of use allow, except the version that it has.
 func (u users) allowedBesides(use pin.Use) (allowed []string) {
 	for _, version := range slices.Sorted(maps.Keys(u)) {
 		if version != use.Version && use.Joint().Allows(version) {
@@ -183,6 +188,7 @@ func (u users) describe(versions []string) string {
 	return strings.Join(texts, ", ")
 }
 
+// withDirectory adds dir to the Alternative in all that has the Surprise s, or appends a new Alternative, and returns the list.
 func withDirectory(all []Alternative, s Surprise, dir string) []Alternative {
 	i := slices.IndexFunc(all, func(a Alternative) bool { return a.Surprise == s })
 	if i < 0 {

@@ -16,8 +16,9 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
-// compareWithBase reads the base's own files, and adds the directories that change their version of Terraform. The error says why the two
-// were not compared, although they may differ.
+// compareWithBase adds to r.Diff the directories that run another version of Terraform than in the base revision. It reads a copy of the
+// base's configuration for that, and does nothing if no such change is possible. An error says why the two could not be compared, although
+// they may differ.
 func (r *LockReport) compareWithBase(ctx context.Context, o LockOptions, g gathered, c choice) error {
 	if len(r.base.Facts) == 0 || !r.base.MirrorJSON.IsGenerated() && c.plan.HandWritten || !hasSeveralReleases(g, r.base.Facts) {
 		return nil
@@ -56,14 +57,16 @@ func (r *LockReport) compareWithBase(ctx context.Context, o LockOptions, g gathe
 	return nil
 }
 
-// describeSkipped says what the report lacks without compareWithBase. Its changes since the base's lock are still valid.
+// describeSkipped returns the note for a failed compareWithBase: the report may omit changes of Terraform's version, but its comparison of
+// the locked versions is still valid.
 func (r *LockReport) describeSkipped(reason error) string {
 	return fmt.Sprintf("Only the base's locked versions were compared, not its configuration: %v. "+
 		"The report may omit the directories that change their version of %s.", reason, r.base.Tool)
 }
 
-// viewOfBase reads a copy of the base. Apart from the releases of the tool, it has only the present settings, so it fails unless the
-// base's lock is up to date under those.
+// viewOfBase copies the base revision to a temporary directory, and returns its View. The base's own tf.download supplies only the releases
+// of Terraform; all other settings are the present ones. So it fails if MODULE.bazel differs in more than versions, or if the base's locked
+// versions are out of date under the present settings.
 func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, settings moduleFile) (*View, error) {
 	o, remove, err := inCopyOfBase(ctx, o, g, r.base.MirrorJSON)
 	if err != nil {

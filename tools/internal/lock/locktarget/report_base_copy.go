@@ -23,9 +23,11 @@ const (
 	maxCopiedBytes = 256 << 20
 )
 
-// inCopyOfBase returns options that read a temporary copy of the base, which has the given mirror_json. They have their own manifest.
+// inCopyOfBase copies the base revision to a temporary directory. It returns options whose paths point into the copy, and a function that
+// removes it. The options have their own manifest, with the generated lines of mirror, which is the base's mirror_json. They send no
+// request.
 func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorjson.File) (_ LockOptions, remove func(), err error) {
-	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // its lock has been read
+	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // cannot fail: its lock file has been read
 	top, err := fsutil.ScratchDir("tfmirror-base-")
 	if err != nil {
 		return o, nil, err
@@ -50,7 +52,8 @@ func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorj
 	return o, remove, nil
 }
 
-// copyBase copies the base to an empty directory. A configuration can read any file, so the copy is whole unless that exceeds the limits.
+// copyBase copies the workspace of the base revision to the empty directory dir. A configuration can read any file, so it copies all files.
+// If that exceeds the limits, it copies only those that nearTerraform selects.
 func copyBase(ctx context.Context, g gathered, base *git.Revision, dir string) error {
 	tree, err := g.trees.Of(ctx, base)
 	if err != nil {
@@ -69,7 +72,8 @@ func copyBase(ctx context.Context, g gathered, base *git.Revision, dir string) e
 	return base.CopyTo(ctx, dir, near, maxCopiedFiles, maxCopiedBytes)
 }
 
-// linkedDirectories returns those of the files to which some entries link in the working tree, as a version file may.
+// linkedDirectories returns the directories that hold the targets of the symbolic links among entries, such as that of a linked version
+// file. It follows the links in the working tree, and omits targets outside the workspace. The paths are relative to the repository.
 func linkedDirectories(g gathered, base *git.Revision, entries git.Tree) (dirs []string) {
 	for _, e := range entries {
 		if !strings.HasPrefix(string(e), git.SymlinkMode) {
@@ -83,8 +87,8 @@ func linkedDirectories(g gathered, base *git.Revision, entries git.Tree) (dirs [
 	return dirs
 }
 
-// addressedDirectories returns that of mirror_json, and those whose present BUILD file may have our rules or directives. The paths are
-// those in the repository.
+// addressedDirectories returns the directory of mirror_json, and each directory whose present BUILD file may have rules or directives of
+// rules_tf_mirror. The paths are relative to the repository.
 func addressedDirectories(g gathered, base *git.Revision) []string {
 	dirs := []string{base.Path(path.Dir(g.mirror.name))}
 	if g.rules.tree != nil {
@@ -97,8 +101,9 @@ func addressedDirectories(g gathered, base *git.Revision) []string {
 	return dirs
 }
 
-// nearTerraform returns the entries in the directories that have a file of Terraform or are named, and in the directories above those.
-// From other directories, it takes the version files, such as .config/mise.toml, and the data files below a file of Terraform.
+// nearTerraform returns the part of a Git tree that reading the configuration probably needs: all files of the directories that have a
+// Terraform file or are in named, and of their parents up to top. It adds their version files in subdirectories, such as .config/mise.toml,
+// and the JSON and YAML files anywhere below a directory with a Terraform file.
 func nearTerraform(tree git.Tree, top string, named []string) (near git.Tree) {
 	hasTerraform := map[string]bool{}
 	for _, e := range tree {

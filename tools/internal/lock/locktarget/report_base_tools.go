@@ -17,11 +17,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// The lock has the releases of Terraform, but neither which is the default nor which a directory selects. So prod can get another one
-// while the lock stays the same, and only the base's own files tell which it had.
+// MODULE.bazel.lock has the releases of Terraform, but says neither which is the default nor which a directory selects. So prod can get
+// another release while that file stays the same, and only the base's own files tell which release prod had.
 
-// hasSeveralReleases reports whether directories can select among releases, now or in the base. Otherwise the change of MODULE.bazel
-// stands for all of them.
+// hasSeveralReleases reports whether more than one release of Terraform is locked, now or in the base, and both have at least one. With one
+// release on each side, the change of MODULE.bazel already describes every directory.
 func hasSeveralReleases(g gathered, base fact.Facts) bool {
 	had, has := toolVersions(base)[string(g.Lock.Request.Tool)], selectableVersions(g, nil)
 	if len(had) == 0 || len(has) == 0 { // as after a switch of tools, and under tf.local
@@ -46,7 +46,7 @@ func editedDefault(ctx context.Context, g gathered, r *LockReport) *resolution.C
 	if !hasSeveralReleases(g, facts) {
 		return nil
 	}
-	revision, _ := git.At(g.dir, cmp.Or(g.Lock.Base, "HEAD")) // its lock has been read
+	revision, _ := git.At(g.dir, cmp.Or(g.Lock.Base, "HEAD")) // cannot fail: its lock file has been read
 	text, _ := revision.Read(ctx, "MODULE.bazel")             // without it, the report still has the added and removed releases
 	former := parseModuleFile(string(text), request.Tool).releases
 	if len(former) == 0 || former[0] == request.Tools[0] || !readModuleFile(g.abs("MODULE.bazel"), request.Tool).hasReleasesOf(request) {
@@ -65,9 +65,10 @@ func editedDefault(ctx context.Context, g gathered, r *LockReport) *resolution.C
 	return nil
 }
 
-// hasSelectingEdit reports whether a file that can select a release differs from the base. It is true if Git cannot tell.
+// hasSelectingEdit reports whether any file that can affect a directory's Terraform release differs from the base revision. It is true if
+// Git cannot tell.
 func hasSelectingEdit(ctx context.Context, g gathered) bool {
-	base, _ := git.At(g.dir, g.Lock.Base) // its lock has been read
+	base, _ := git.At(g.dir, g.Lock.Base) // cannot fail: its lock file has been read
 	changed, err := base.Changes(ctx)
 	if err != nil {
 		return true
@@ -85,6 +86,8 @@ func hasSelectingEdit(ctx context.Context, g gathered) bool {
 	return slices.ContainsFunc(untracked, func(name string) bool { return canSelect(g, name) }) || hasEditBehindLink(ctx, g, changed)
 }
 
+// canSelect reports whether the file name can affect which Terraform release a directory runs: a version file, a MODULE.bazel or a
+// Terraform file. In a workspace with Terragrunt units, every file except Markdown can.
 func canSelect(g gathered, name string) bool {
 	if len(g.rules.units.Deployed) > 0 { // a unit can read any data file
 		return path.Ext(name) != ".md"
@@ -93,7 +96,8 @@ func canSelect(g gathered, name string) bool {
 	return isVersionFile || strings.HasSuffix(name, "MODULE.bazel") || filekind.IsConfiguration(path.Base(name), g.Lock.Request.Tool)
 }
 
-// hasEditBehindLink finds an edit of releases/stable, if prod/.terraform-version is a link to that file.
+// hasEditBehindLink reports whether a symbolic link that can select a release points to a changed file, as when prod/.terraform-version
+// links to releases/stable. It is true if Git cannot list the files.
 func hasEditBehindLink(ctx context.Context, g gathered, changed map[string]git.Change) bool {
 	entries, err := buildtree.GitFiles(ctx, g.dir, "--stage")
 	top := fsutil.RealPath(g.dir)
@@ -107,7 +111,8 @@ func hasEditBehindLink(ctx context.Context, g gathered, changed map[string]git.C
 	return err != nil
 }
 
-// selectedReleases returns the release that each directory runs. It omits a directory unless the repository's files settle that.
+// selectedReleases returns the Terraform release that each directory runs. It omits a directory if the repository's files do not settle the
+// release, as when Git ignores its version file, or a unit could only be read in part.
 func selectedReleases(ctx context.Context, g gathered, plan *pin.Plan) (releases resolution.Resolution) {
 	versions := selectableVersions(g, nil)
 	if len(versions) == 0 {
@@ -137,7 +142,7 @@ func selectedReleases(ctx context.Context, g gathered, plan *pin.Plan) (releases
 		case isPartlyRead[dir] && !slices.Equal(allowedByFile, []string{selected.Version}):
 			continue // a required_version in the rest of the unit may select another
 		case hasUnreadRoots[dir]:
-			continue // they may have their own version
+			continue // those root targets may have their own version
 		case hasRoots[dir] && selected.Version != versions[0]:
 			continue // with_mirror runs this release, but Bazel's targets run the default
 		}
@@ -170,7 +175,8 @@ func partlyReadUnits(g gathered, plan *pin.Plan) map[string]bool {
 	return dirs
 }
 
-// includedParents returns the directories whose terragrunt.hcl holds only what the units below them include.
+// includedParents returns the directories whose terragrunt.hcl is not deployed itself, and only holds settings that the units below
+// include.
 func includedParents(g gathered, plan *pin.Plan) map[string]bool {
 	units, parents := matchedUnits(g), map[string]bool{}
 	hasUnitsBelow := dirsAbove(units)
@@ -183,8 +189,8 @@ func includedParents(g gathered, plan *pin.Plan) map[string]bool {
 	return parents
 }
 
-// changedReleases compares the directories that both sides have. The changes have no cause, so none fails --forbid-downgrade: each
-// comes from an edit, like a downgrade that a constraint forces.
+// changedReleases returns the changes of Terraform's release, for the directories that both before and after have. The changes have no
+// cause, so none fails --forbid-downgrade: each comes from an edit, like a downgrade that a constraint forces.
 func changedReleases(before, after resolution.Resolution) []resolution.Change {
 	return slices.DeleteFunc(resolution.Diff(before, after), func(c resolution.Change) bool { return c.Old == "" || c.New == "" })
 }

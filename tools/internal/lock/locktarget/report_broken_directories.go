@@ -12,9 +12,9 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/verifier"
 )
 
-// brokenConsumers returns the directories that cannot be read or resolved. c is the first choice, which has the versions that have failed.
-// The lock target names only directories under a pattern, since the user has listed the others. A directory whose upgrade was held back
-// still works.
+// brokenConsumers returns the directories that are invalid, or that need a provider or module which cannot be locked. c is the first
+// choice, which still has the failed versions. A directory whose upgrade was only held back still works, and is omitted. For the lock
+// target, it returns only directories under a pattern, since the user has listed the others on purpose.
 func brokenConsumers(g gathered, catalog *pin.Catalog, c, final choice, rows []verifier.Row) (broken []*pin.Consumer) {
 	failed := failedEntries(g, c.command, rows)
 	for i, consumer := range c.plan.Consumers {
@@ -32,8 +32,8 @@ func brokenConsumers(g gathered, catalog *pin.Catalog, c, final choice, rows []v
 	return broken
 }
 
-// lockInHead returns what the last commit has locked, or nil if that is nothing. The working tree cannot tell, since a failed run locks
-// what it can.
+// lockInHead returns the locked versions in the last commit, or nil if there is no commit or it has locked nothing. The working tree cannot
+// tell whether anything was locked before, since a failed run locks what it can.
 func lockInHead(ctx context.Context, g gathered) *pin.State {
 	head, err := g.pastRecords(g.scope.consumers, g.input.Now.Book).At(ctx, "HEAD")
 	if err != nil { // there may be no commit
@@ -49,8 +49,9 @@ func lockInHead(ctx context.Context, g gathered) *pin.State {
 	return nil
 }
 
-// notLockedInHead drops the directories that the last commit has locked. After a typo in prod, an exclusion would discard prod's versions,
-// and the check would no longer cover it.
+// notLockedInHead returns the consumers that the last commit has not locked, for which an exclusion is safe to offer. After a typo in prod,
+// an exclusion would discard prod's versions, and the check would no longer cover it. It returns none if a locked or edited directory has
+// vanished, since any of the consumers may be that directory after a move.
 func notLockedInHead(ctx context.Context, g gathered, consumers []*pin.Consumer) []*pin.Consumer {
 	if len(consumers) == 0 {
 		return nil
@@ -81,7 +82,8 @@ func notLockedInHead(ctx context.Context, g gathered, consumers []*pin.Consumer)
 	})
 }
 
-// hasVanished reports whether one of some directories has been moved or deleted.
+// hasVanished reports whether any of dirs has been moved or deleted: it has no consumer and no configuration, and is not merely left out of
+// the checkout.
 func hasVanished(g gathered, dirs []string) bool {
 	isTarget := map[string]bool{} // a stack's unit is one, although it is not on the disk
 	for _, c := range g.scope.consumers {
@@ -96,7 +98,8 @@ func hasVanished(g gathered, dirs []string) bool {
 	})
 }
 
-// exclusions returns the lines for the top-level BUILD file that leave out some directories.
+// exclusions returns the directives, as lines for the top-level BUILD file, that exclude the given consumers from locking. directive is the
+// kind to use where there is a choice.
 func exclusions(g gathered, consumers []*pin.Consumer, directive string) (lines []string) {
 	isCalled := calledDirectories(g.checkout, g.scope.consumers)
 	for _, c := range consumers {
@@ -116,7 +119,8 @@ func exclusions(g gathered, consumers []*pin.Consumer, directive string) (lines 
 	return distinct(lines)
 }
 
-// failedEntries returns the providers that cannot be locked. One that is locked already only waits for its registry.
+// failedEntries returns the provider requirements of the failed rows for which excluding a directory may help; see mayExclude. It omits a
+// version that is locked already, because that only needs its registry to answer again.
 func failedEntries(g gathered, cmd command, rows []verifier.Row) (entries []pin.Entry) {
 	for _, row := range rows {
 		if row.Error == nil || !cmd.mayExclude(row.Error) {
@@ -130,8 +134,9 @@ func failedEntries(g gathered, cmd command, rows []verifier.Row) (entries []pin.
 	return entries
 }
 
-// mayExclude reports whether leaving a directory out is a way on after an error. A refusal must be looked into. For sync, the directory
-// would also lose its targets, which is no answer to an outage or a missing token.
+// mayExclude reports whether the report may propose to exclude a directory that has failed with err. For the lock target, that is any error
+// except a cancellation, a local fault, a too recent release, or a refusal by verification, which must be investigated. For sync it is only
+// "not found", because the directory would also lose its targets, which is no answer to an outage or a missing token.
 func (cmd command) mayExclude(err error) bool {
 	if err == nil {
 		return false

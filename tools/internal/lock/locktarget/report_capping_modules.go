@@ -15,8 +15,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// cappingAdvice names the modules that keep a provider below a required version, and says how to upgrade them. Locking keeps a module's
-// version, where a plain init in a new checkout would take a newer one.
+// cappingAdvice returns advice for invalid directories in which a remote module's constraint keeps a provider below a required version. It
+// names those modules and the commands that upgrade them, and is nil if there are none. The advice is needed because locking keeps a
+// module's version, where a plain init in a new checkout would select a newer one.
 func cappingAdvice(plan *pin.Plan) []string {
 	var lines, commands, upgrades, roots []string
 	command := func(flags ...string) string { return "\n    " + hub.LockCommand(shell.Words(flags...)) }
@@ -73,7 +74,8 @@ func cappingAdvice(plan *pin.Plan) []string {
 
 func isInInvalidConsumer(c *pin.Consumer, _ config.RemoteCall) bool { return !c.IsValid() }
 
-// capsOf describes the constraints of a module that end below what a directory requires elsewhere.
+// capsOf returns a line such as `acme/net/aws 1.0.0 requires hashicorp/aws "< 5.0"` for each provider constraint of the module m that
+// allows only versions below another constraint of the directory d.
 func capsOf(m *config.Remote, d *config.Directory, tool provider.Tool) (lines []string) {
 	name := strings.TrimSpace(module.Shown(m.Source) + " " + m.Version)
 	for a, wants := range d.Wants {

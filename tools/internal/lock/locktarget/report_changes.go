@@ -24,12 +24,13 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// compare returns what a choice changes about some stored files. verified is nil if nothing had to be verified.
+// compare returns the changes of each directory's versions from a baseline to a choice. verified is nil if nothing had to be verified.
 func compare(g gathered, c choice, from pin.Baseline, verified fact.Facts) []resolution.Change {
 	return resolution.Diff(c.plan.Report.Resolutions(from, c.Mirror, factsAfter(g, c, verified)))
 }
 
-// pendingChanges returns what a choice changes in the working tree. head is the last commit, and may be nil.
+// pendingChanges returns the changes of versions from the working tree to a choice. During a merge, a writing run omits the changes that
+// only restore what a directory has in HEAD. head is the last commit, and may be nil.
 func pendingChanges(ctx context.Context, g gathered, c choice, head *pin.State, verified fact.Facts) []resolution.Change {
 	committed := sync.OnceValue(func() *pin.State {
 		state, _ := g.pastRecords(c.plan.Consumers, g.input.Now.Book).Offline().At(ctx, cmp.Or(g.Lock.Base, "HEAD")) // there may be no commit
@@ -42,7 +43,8 @@ func pendingChanges(ctx context.Context, g gathered, c choice, head *pin.State, 
 	return c.plan.Report.WithoutRepairs(changes, c.Mirror, factsAfter(g, c, verified))
 }
 
-// factsAfter returns the facts that describe the versions of a choice.
+// factsAfter returns the facts that hold once a choice is written. Those are the verified facts or, if there are none or Bazel stores none,
+// the stored facts with the choice's selections.
 func factsAfter(g gathered, c choice, verified fact.Facts) fact.Facts {
 	if verified != nil && g.hasFacts {
 		return verified
@@ -54,8 +56,8 @@ func factsAfter(g gathered, c choice, verified fact.Facts) fact.Facts {
 	return facts
 }
 
-// addChanges sets what a choice changes in the working tree, and since the base revision. After the deletion of a file, HEAD
-// takes the place of that revision. Without either, the two are the same.
+// addChanges sets r.Pending to the changes from the working tree, and r.Diff to those from the base revision. If r.Deleted names a file,
+// HEAD takes the place of the base. Without either, Diff equals Pending. In a writing run, it also describes a merge in progress.
 func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, c choice) error {
 	var head *pin.State
 	if c.plan.HandWritten && g.writes {
@@ -95,14 +97,14 @@ func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, 
 	return nil
 }
 
-// canCommitLockfile reports whether the workspace is in a repository that does not ignore its lockfile.
+// canCommitLockfile reports whether the workspace is in a Git repository that does not ignore MODULE.bazel.lock.
 func canCommitLockfile(ctx context.Context, g gathered) bool {
 	ignored, err := git.Runner{Dir: g.dir}.Ignored(ctx, filepath.Base(g.Lock.Lockfile))
 	return err == nil && len(ignored) == 0
 }
 
-// toolChanges compares the tools that no change names yet with HEAD. After an edit of version in tf.download, the extension has locked
-// the new release before the lock target starts, so the working tree shows no difference.
+// toolChanges returns the changes of tools' versions from HEAD to the verified facts, except for the tools that known already names. It
+// compares with HEAD because, after an edit of version in tf.download, the extension locks the new release before the lock target starts.
 func toolChanges(g gathered, known []resolution.Change, verified fact.Facts) []resolution.Change {
 	if len(g.Lock.Request.Tools) == 0 {
 		return nil
@@ -122,7 +124,8 @@ func toolChanges(g gathered, known []resolution.Change, verified fact.Facts) []r
 	return resolution.Diff(before, after)
 }
 
-// onlyIn describes the versions of a tool that others lack. A single one has no Site, so that it replaces a single one of the other side.
+// onlyIn returns a dependency for each of a tool's versions that is not in others. If there is only one, it has no Site, so that a diff
+// shows it as replacing the other side's single version.
 func onlyIn(tool string, versions, others []string) (only resolution.Resolution) {
 	for _, version := range versions {
 		if !slices.Contains(others, version) {
@@ -148,7 +151,8 @@ func toolVersions(facts fact.Facts) map[string][]string {
 	return versions
 }
 
-// outdatedFiles says how mirror_json, the versions files, the lists in BUILD files and the marks of generated lock files have to change.
+// outdatedFiles returns a difference for each file that a choice changes: mirror_json, the locked.tfversions files, the BUILD files in
+// lists, and the generated .terraform.lock.hcl files that have lost their first line.
 func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences []verifier.Difference) {
 	add := func(file, name string, lines ...string) {
 		differences = append(differences, verifier.Difference{File: file, Name: name, Lines: lines, IsOutdated: true})
@@ -168,7 +172,8 @@ func outdatedFiles(g gathered, c choice, lists []buildtree.Change) (differences 
 	return differences
 }
 
-// versionsDifferences returns the edits of the versions files. A check needs only those with a conflict or an outdated record.
+// versionsDifferences returns a difference for each locked.tfversions that a choice changes. A check gets only the files with a conflict or
+// an outdated or redundant record, each with its diff.
 func versionsDifferences(g gathered, c choice) (differences []verifier.Difference) {
 	isOutdated := map[string]bool{}
 	for _, dir := range c.outdated {
@@ -199,7 +204,8 @@ func versionsDifferences(g gathered, c choice) (differences []verifier.Differenc
 	return differences
 }
 
-// lackingLines names the packages that mirror_json lacks, as after a merge that has kept one side of it.
+// lackingLines returns a message for each package that the choice needs and the stored mirror_json lacks, as after a merge that has kept
+// only one side of that file.
 func lackingLines(g gathered, c choice) (lines []string) {
 	stored := xslices.Set(g.mirror.file.Packages)
 	for _, p := range c.Packages {
@@ -211,7 +217,8 @@ func lackingLines(g gathered, c choice) (lines []string) {
 	return lines
 }
 
-// conflictWarnings names the versions that have won a conflict whose markers were committed. Git no longer has the sides then.
+// conflictWarnings returns a warning for each conflict between two versions in a locked.tfversions, which says what is locked. Only a
+// writing run warns, and only if Git no longer has the sides of the merge, as when the markers were committed.
 func conflictWarnings(g gathered, c choice) (warnings []string) {
 	if !g.writes || c.plan.Report.IsMerging() {
 		return nil

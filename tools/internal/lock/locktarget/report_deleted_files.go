@@ -14,8 +14,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// deletedFiles returns those of the lockfile and mirror_json that HEAD has, and that the user has deleted, which is probably a mistake.
-// Only a run that writes reports it. mirror_json counts only in the former format, where it had the versions.
+// deletedFiles returns the names of MODULE.bazel.lock and mirror_json, if HEAD has the file and the user has deleted it, which is probably
+// a mistake. mirror_json counts only in the former format, where it held the versions, and also if it was emptied or overwritten. A check
+// gets nil.
 func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	if !g.writes {
 		return nil
@@ -32,7 +33,7 @@ func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	return names
 }
 
-// deletionWarnings offers the command that undoes a deletion.
+// deletionWarnings returns a warning that says what the deletion of the given files loses, and how to restore them. It is nil for no files.
 func deletionWarnings(ctx context.Context, g gathered, deleted []string) []string {
 	if len(deleted) == 0 {
 		return nil
@@ -46,7 +47,8 @@ func deletionWarnings(ctx context.Context, g gathered, deleted []string) []strin
 		describeDeletion(g, deleted), loss, restoringCommand(ctx, g, deleted), hub.LockCommand())}
 }
 
-// restoringCommand restores both files, since a run rewrites one to match the other.
+// restoringCommand returns the `git restore` command that restores MODULE.bazel.lock and mirror_json from HEAD. It names both even if only
+// one was deleted, since a run rewrites one to match the other.
 func restoringCommand(ctx context.Context, g gathered, deleted []string) string {
 	head, _ := git.At(g.dir, "HEAD") // it has the deleted files
 	command := []string{"git", "restore", "--source=HEAD", "--staged", "--worktree"}
@@ -58,8 +60,8 @@ func restoringCommand(ctx context.Context, g gathered, deleted []string) string 
 	return shell.Words(command...)
 }
 
-// checkFormerNotDeleted fails if a deleted file has held the versions, in the former format. New versions files would have others, and
-// would take precedence even after that file is restored.
+// checkFormerNotDeleted fails if the workspace is in the former format, and the user has deleted the file that held its versions. The run
+// would write other versions to new locked.tfversions files, which would take precedence even after the deleted file is restored.
 func checkFormerNotDeleted(ctx context.Context, g gathered, c choice) error {
 	if len(g.records.files) > 0 {
 		return nil
@@ -73,6 +75,7 @@ func checkFormerNotDeleted(ctx context.Context, g gathered, c choice) error {
 		ErrDoubtful, describeDeletion(g, deleted), restoringCommand(ctx, g, deleted))
 }
 
+// describeDeletion returns a clause such as "MODULE.bazel.lock was deleted or emptied" for the deleted files.
 func describeDeletion(g gathered, deleted []string) string {
 	var events []string
 	for _, name := range deleted {

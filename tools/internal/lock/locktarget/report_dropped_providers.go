@@ -14,8 +14,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// droppedProviderWarnings names the providers that a directory requires in the base, and now neither requires nor keeps. A revert takes a
-// provider out of the code and the record at once, so no run of the lock target sees it leave. Terraform needs it to destroy its resources.
+// droppedProviderWarnings returns a warning for each directory that may have a state, and that required a provider in the base which it now
+// neither requires nor keeps. Terraform needs the provider to destroy its resources. A revert causes this: it takes the provider out of the
+// code and the record at once, so no run of the lock target sees it leave.
 func droppedProviderWarnings(g gathered, c choice, base tfversions.Book) (warnings []string) {
 	if len(base) == 0 {
 		return nil
@@ -44,7 +45,9 @@ func droppedProviderWarnings(g gathered, c choice, base tfversions.Book) (warnin
 	return warnings
 }
 
-// howToKeep gives a directory without a record the role that it had.
+// howToKeep returns advice on which blocks to add to which locked.tfversions, so that dir keeps the dropped providers for its state. If dir
+// no longer has a record, had is the role of its former record, and decides the file. If the record has yet to be written, the advice is to
+// run the lock target first.
 func howToKeep(g gathered, c choice, dir string, had tfversions.Role, dropped tfversions.Blocks) string {
 	place := tfversions.Place{Dir: dir, Home: dir}
 	switch stored, stack := g.input.Now.Book[dir], stackFiles(g)[dir]; {

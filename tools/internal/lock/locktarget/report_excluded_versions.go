@@ -13,7 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// reviewExcluded compares exclude_versions with a verified choice.
+// reviewExcluded checks a verified choice against exclude_versions. It returns an error for each excluded release that stays locked, as for
+// a state, and warnings about exclusions that have no effect and may be misspelled.
 func reviewExcluded(ctx context.Context, g gathered, c choice, catalog *pin.Catalog) (errors, warnings []string) {
 	manifest := c.manifest
 	if len(c.Packages) > 0 && len(c.plan.Excluded) > 0 && !c.lacksDirectories() { // a check keeps the unused lines, which nothing can run
@@ -29,9 +30,9 @@ func reviewExcluded(ctx context.Context, g gathered, c choice, catalog *pin.Cata
 	return errors, warnings
 }
 
-// newExclusions returns the elements that MODULE.bazel has gained since the base, or else since the last commit. Those that a merge
-// brings along are not new: the other side has needed them. The lock has no trace of them, so only the text tells. There are none if Git
-// lacks the file.
+// newExclusions returns the elements of exclude_versions that MODULE.bazel has gained since the base, or else since HEAD. An element that a
+// merge brings along is not new, because the other side has needed it. The lock file does not store exclusions, so this searches the text
+// of MODULE.bazel. It returns none if Git lacks that file.
 func newExclusions(ctx context.Context, g gathered, all fact.Exclusions) fact.Exclusions {
 	if len(all) == 0 {
 		return nil
@@ -50,7 +51,7 @@ func newExclusions(ctx context.Context, g gathered, all fact.Exclusions) fact.Ex
 	})
 }
 
-// moduleFileAt reads MODULE.bazel in a revision, and sends no request for it.
+// moduleFileAt returns the text of MODULE.bazel in the Git revision name. It fetches nothing, so isKnown may be false in a partial clone.
 func moduleFileAt(ctx context.Context, g gathered, name string) (text string, isKnown bool) {
 	revision, _ := git.At(g.dir, name)
 	if revision == nil {
@@ -61,6 +62,7 @@ func moduleFileAt(ctx context.Context, g gathered, name string) (text string, is
 	return string(content), err == nil
 }
 
+// hasLiteral reports whether Starlark source text contains value in single or double quotes.
 func hasLiteral(starlark, value string) bool {
 	return strings.Contains(starlark, `"`+value+`"`) || strings.Contains(starlark, "'"+value+"'")
 }

@@ -17,9 +17,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// convertWithOwnCalls corrects the records of a base in the former format, which package history has converted with today's configuration.
-// That format names a local module's requirements, but not its callers. So if prod starts to call a shared module, it would seem to have
-// had that module's providers. Only the base's own configuration tells. A directory that cannot be read in the copy keeps its record.
+// convertWithOwnCalls corrects base.Book in place, if the base revision is in the former format, by converting it again with the base's own
+// configuration. A directory that cannot be read in the copy of the base keeps its record.
+//
+// Package history has converted the records with the present configuration. The former format names a local module's requirements, but not
+// its callers. So if prod starts to call a shared module, it would seem to have had that module's providers.
 func convertWithOwnCalls(ctx context.Context, o LockOptions, g gathered, base pin.Files) error {
 	if len(base.Converted) == 0 || g.Lock.Base == "" || !hasSelectingEdit(ctx, g) {
 		return nil
@@ -57,8 +59,9 @@ func convertWithOwnCalls(ctx context.Context, o LockOptions, g gathered, base pi
 	return nil
 }
 
-// lostUpgradeWarnings names the upgrades of a branch in the former format that a run does not carry over. That happens if the user has kept
-// such a branch's mirror_json in a rebase, where the versions files decide, and if the upgraded directory is gone.
+// lostUpgradeWarnings returns warnings about version changes that a branch has made in a mirror_json of the former format, and that this
+// run does not carry over. That happens if the other side of a merge has deleted or renamed the directory. It also happens if the user has
+// kept the branch's mirror_json in a rebase, because the locked.tfversions files take precedence.
 func lostUpgradeWarnings(g gathered, c choice) (warnings []string) {
 	var theirs, base tfversions.Book
 	if m := g.input.Merge; m != nil && m.Committed == nil {

@@ -13,20 +13,21 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// HeldBack is something that an upgrade has not taken.
+// HeldBack is a release that an upgrade has not applied, with the reason.
 type HeldBack struct {
 	Source  string   `json:"source"`
 	Version string   `json:"version"`               // empty if none could be selected
-	Dirs    []string `json:"directories,omitempty"` // that cannot take it; none for a failed source or a hand-written entry
+	Dirs    []string `json:"directories,omitempty"` // that cannot upgrade; none for a failed source or a hand-written entry
 	Reason  string   `json:"reason"`
 	Places  []string `json:"places,omitempty"` // see pin.Obstacle
 
 	Gist      string      `json:"-"` // Reason without the lines that it names, if any
-	Failure   *fact.Error `json:"-"` // that Reason is from, if any
+	Failure   *fact.Error `json:"-"` // the error that Reason describes, if any
 	IsProblem bool        `json:"-"` // the report's Problems have the Reason too
 }
 
-// addHeldBack lists what an upgrade has refused or held back. A conflict fails the run only if --upgrade names its source.
+// addHeldBack fills r.HeldBack with the failed packages, the moved tags and the holds, if an upgrade was requested. A hold usually adds a
+// warning. A conflict adds a problem instead, which fails the run, if --upgrade names its source.
 func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 	if !plan.Upgrade.IsRequested() {
 		return
@@ -59,7 +60,8 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 	r.Problems = append(r.Problems, distinct(problems)...)
 }
 
-// hold adds an element to HeldBack, or its directories and places to an equal one.
+// hold appends next to r.HeldBack. If an element has the same source, version and reason, it adds next's directories and places to that
+// element.
 func (r *LockReport) hold(next HeldBack) {
 	next.Gist = printable.Message(cmp.Or(next.Gist, next.Reason))
 	next.Reason = printable.Message(next.Reason)

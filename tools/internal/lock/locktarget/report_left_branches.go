@@ -9,7 +9,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// leftBranchNotes names the branches that an upgrade has left behind, with one command for those of each repository.
+// leftBranchNotes returns notes on the Git branches that have new commits which the upgrade did not select, with one command for each
+// repository that upgrades them.
 func leftBranchNotes(left []pin.LeftRepository) (lines []string) {
 	for _, repository := range left {
 		for _, b := range repository.Branches {

@@ -21,23 +21,23 @@ import (
 // LockReport is the result of the lock target.
 type LockReport struct {
 	verifier.Report
-	Pending  []resolution.Change   // what the run changes; in a check, what a lock would change
+	Pending  []resolution.Change   // what the run changes; in a check, what a writing run would change
 	Diff     []resolution.Change   // since the base revision, since HEAD if files are Deleted, or else the same as Pending
-	Kept     []pin.StateProvider   // for the states of directories and units
+	Kept     []pin.StateProvider   // the providers that are kept only for the states of directories and units
 	Waiting  []source.Wait         // the releases that minimum_release_age has held back
-	HeldBack []HeldBack            // what an upgrade has not taken for another reason
+	HeldBack []HeldBack            // what an upgrade has not applied for another reason
 	Sides    []resolution.Disputed // what the sides of a merge in progress have locked differently; nil in a check
 	Written  []string              // the paths of the files that the run changes, or would change without DryRun
 	Removed  []string              // those of Written that it deletes
 
 	PinEdits   []pinedit.Edit // of --edit
 	PinDiff    []string       // their lines, in a dry run
-	IsEditable bool           // --edit would take some of HeldBack
+	IsEditable bool           // --edit would apply some of HeldBack
 
 	IsFirst     bool     // nothing was locked before
-	Deleted     []string // the lockfile or mirror_json, if the user has deleted it since HEAD
+	Deleted     []string // MODULE.bazel.lock or mirror_json, if the user has deleted it since HEAD
 	IsForgotten bool     // a check has found that the configuration has changed since the last lock
-	Edited      []string // the requirements that it has found to be new
+	Edited      []string // the requirements that a check has found to be new
 	Uncommitted []string // the entries that HEAD declares without locking them; in a check, they are the only Differences
 
 	DiffersFromHead bool // a hand-written list has other facts than in the last commit, even if no version changes
@@ -57,7 +57,7 @@ type LockReport struct {
 	base   pin.Files       // zero without a base revision
 	shared map[string]bool // see pin.Plan.SharedModules
 
-	isUnused func(verifier.Row) bool // it stays in the mirror only for a rollback or an open pull request
+	isUnused func(verifier.Row) bool // the row's package stays only for a rollback or an open pull request
 }
 
 // IsOfSharedModule reports whether a change is in a shared module's own directory. It then says nothing about the module's callers.
@@ -65,7 +65,7 @@ func (r *LockReport) IsOfSharedModule(c resolution.Change) bool {
 	return r.shared[pin.LockDirOf(c.Root)]
 }
 
-// compareForLock compares the result of a run with the stored files, and adds the problems, the warnings and the advice.
+// compareForLock builds the lock target's report: it compares the result with the stored files, and adds the problems, warnings and advice.
 func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pin.Catalog, result lockResult) (*LockReport, error) {
 	c := result.final
 	r, err := o.newLockReport(ctx, g, c, result.verified, result.lists)
@@ -91,8 +91,8 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 	return r, nil
 }
 
-// classifyDowngrades asks what the stored files do not say about a change: whether a branch's new commit precedes its old one, and whether
-// the withdrawal of a release has forced a downgrade.
+// classifyDowngrades asks servers what the stored files do not say about the changes in r.Diff, and marks them. With a base, it asks
+// whether a branch's new commit precedes its old one. With --forbid-downgrade, it asks whether a withdrawn release has forced a downgrade.
 func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, catalog *pin.Catalog, plan *pin.Plan) {
 	if o.Lock.Base != "" && len(r.Failures) == 0 {
 		if branch, err := catalog.MarkRewound(ctx, plan, r.Diff); err != nil && o.ForbidDowngrade {
@@ -104,7 +104,8 @@ func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, cata
 	}
 }
 
-// newLockReport compares the final choice with the stored files.
+// newLockReport returns a report with the verifier's results, the changes of versions, and the warnings about the final choice. It lists
+// the files to write in a writing run, and the differences from the stored files in a check. compareForLock completes it.
 func (o LockOptions) newLockReport(
 	ctx context.Context, g gathered, c choice, verified *verifier.Report, lists []buildtree.Change,
 ) (r *LockReport, err error) {
@@ -163,13 +164,13 @@ func (o LockOptions) newLockReport(
 	return r, nil
 }
 
-// isFirstGenerated reports whether no directory was locked before.
+// isFirstGenerated reports whether no directory was locked before this run: mirror_json has no generated lines, and there is no record.
 func isFirstGenerated(g gathered) bool {
 	return !g.mirror.file.IsGenerated() && len(g.input.Now.Book) == 0
 }
 
-// isFirstLock reports whether mirror_json was empty, or without that file whether no provider was locked. If the extension has just
-// recorded the hand-written entries, only the last commit tells.
+// isFirstLock reports whether nothing was locked before this run: no directory or, without mirror_json, no provider. If the extension has
+// just recorded the hand-written requirements, it looks at the last commit instead of the working tree.
 func isFirstLock(g gathered) bool {
 	if g.mirror.path != "" {
 		return isFirstGenerated(g)

@@ -17,11 +17,13 @@ type moduleFile struct {
 	rest     []string    // the words of the file, without the versions of tools and without exclude_versions, which changes no view
 }
 
-// readModuleFile gives the same result for any line endings and comments.
+// readModuleFile reads the MODULE.bazel at name, and parses it with parseModuleFile.
 func readModuleFile(name string, tool provider.Tool) moduleFile {
 	return parseModuleFile(fsutil.Load(name), tool)
 }
 
+// parseModuleFile splits the text of a MODULE.bazel into the releases of tool that tf.download names, and the remaining words. Comments,
+// layout and line endings do not affect the result. An invalid text gives only its words.
 func parseModuleFile(text string, tool provider.Tool) (m moduleFile) {
 	file, err := build.ParseModule("MODULE.bazel", []byte(text))
 	if err != nil {
@@ -50,7 +52,8 @@ func downloadTags(file *build.File) (tags []*build.Rule) {
 	return tags
 }
 
-// dropLayout removes the comments, and gives each element its own line, since a comment or a removed attribute may have split one.
+// dropLayout removes all comments from file, and puts each element of a call or collection on its own line. Two files then format alike
+// even if a comment or a removed attribute has split a line in one of them.
 func dropLayout(file *build.File) {
 	build.Walk(file, func(e build.Expr, _ []build.Expr) {
 		*e.Comment() = build.Comments{}
@@ -71,7 +74,8 @@ func dropLayout(file *build.File) {
 	})
 }
 
-// cutToolVersions removes the versions of all tools from tf.download, and returns its version and other_versions.
+// cutToolVersions deletes the version attributes of all tools from a tf.download call, and returns the values of version and
+// other_versions. If those are not plain strings, it deletes nothing and returns nil.
 func cutToolVersions(tag *build.Rule) []string {
 	version, others := tag.AttrString("version"), tag.AttrStrings("other_versions")
 	if version == "" || others == nil && tag.Attr("other_versions") != nil { // computed
@@ -83,7 +87,8 @@ func cutToolVersions(tag *build.Rule) []string {
 	return append([]string{version}, others...)
 }
 
-// hasReleasesOf reports whether parsing has found what Bazel has evaluated. It misses a variable, a second tag and an included file.
+// hasReleasesOf reports whether the parsed file has exactly the Terraform releases of the manifest, which Bazel has evaluated. Parsing can
+// miss a release that comes from a variable, a second tag or an included file.
 func (m moduleFile) hasReleasesOf(request *fact.Request) bool {
 	isOther := func(tool fact.Tool) bool { return tool.Name != string(request.Tool) }
 	return slices.Equal(m.releases, slices.DeleteFunc(slices.Clone(request.Tools), isOther))

@@ -19,17 +19,19 @@ import (
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
-// largeProviders unpack to hundreds of megabytes. Locking downloads no package, so it goes by their types, as the rules do.
+// largeProviders are the types of the providers that unpack to hundreds of megabytes. Locking downloads no package, so it judges by type,
+// as the Starlark rules do.
 var largeProviders = []string{"alicloud", "aws", "awscc", "azapi", "azurerm", "google", "google-beta", "oci"}
 
-// manyVersions is more than the two that an upgrade has on its way from dev to prod.
+// manyVersions is the number of versions of a large provider from which a note recommends on_demand. Two are normal while an upgrade is on
+// its way from dev to prod.
 const manyVersions = 3
 
 const idleUpgradeNote = "--upgrade edits no constraint, exact version or Git ref. --outdated lists the releases that need such an edit, " +
 	"and --edit upgrades exact versions and tags."
 
-// notes returns what the lock target says after its result. Each follows from a change or a flag, so a plain lock does not repeat it once
-// the change is committed.
+// notes returns the hints that a writing run prints after its result, such as what to commit after the first run, or why --upgrade has
+// changed nothing. Each follows from a change or a flag, so a plain run does not repeat it once the change is committed.
 func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines []string) {
 	if !g.writes {
 		return nil
@@ -90,14 +92,16 @@ func awaitsFirstCommit(ctx context.Context, g gathered) bool {
 	return (len(text) == 0 || isAsInstalled) && canCommitLockfile(ctx, g)
 }
 
-// isIdleUpgrade reports whether a request for the newest releases has nothing to report. With exact versions, it never has anything.
+// isIdleUpgrade reports whether --upgrade has asked for the newest releases, without --like, and the report has no change, held-back
+// release or problem. That is always the outcome if the configuration has only exact versions.
 func isIdleUpgrade(u pin.Upgrade, report *LockReport) bool {
 	asksForNewest := u.All || slices.Contains(slices.Collect(maps.Values(u.Sources)), "")
 	hasResult := len(report.Pending)+len(report.HeldBack)+len(report.Waiting)+len(report.Problems) > 0
 	return asksForNewest && len(u.Like) == 0 && !hasResult
 }
 
-// otherToolNotes lists the directories that do not run the default version, when the locked versions of the tool change.
+// otherToolNotes returns a line for each Terraform version other than the default, with the directories that run it. It does so only in the
+// first run, or if the locked versions of Terraform change.
 func otherToolNotes(g gathered, plan *pin.Plan, report *LockReport) (lines []string) {
 	tool := string(g.Lock.Request.Tool)
 	isOfTool := func(change resolution.Change) bool { return change.Kind == pin.Tool && change.Source == tool }
@@ -111,7 +115,7 @@ func otherToolNotes(g gathered, plan *pin.Plan, report *LockReport) (lines []str
 	return lines
 }
 
-// providerVersions returns the distinct selections of entries, by source.
+// providerVersions returns the distinct versions of the provider entries, by source.
 func providerVersions(entries []pin.Entry) map[string][]string {
 	versions := map[string][]string{}
 	for _, e := range entries {
@@ -122,7 +126,7 @@ func providerVersions(entries []pin.Entry) map[string][]string {
 	return versions
 }
 
-// nextSteps says what follows a first lock.
+// nextSteps returns the lines that end a first run: commit toCommit, and then run init with the command that suits the workspace.
 func nextSteps(g gathered, toCommit string) []string {
 	place, program := "the directory of a root module", string(g.Lock.Request.Tool)
 	if units := matchedUnits(g); len(units) > len(g.rules.units.Generated) {

@@ -37,7 +37,8 @@ func replacedOwnBuilds(g gathered, plan *pin.Plan, facts fact.Facts) (messages [
 	return distinct(messages)
 }
 
-// unlockedBuilds returns the allowed versions of a provider in a root module's own mirror, unless the locked package is among them.
+// unlockedBuilds returns the versions of a provider that a root module has in its terraform.d/plugins, and that the use allows. It returns
+// nil if the locked package is among the builds there, or if the use has no locked package.
 func unlockedBuilds(implied source.ImpliedMirror, use pin.Use, facts fact.Facts, tool provider.Tool) []string {
 	if use.Kind != pin.Provider || facts[fact.VerifiedKeyOf(use.Source, use.Version)] == nil { // nothing is locked in their place
 		return nil
@@ -60,6 +61,8 @@ func usersIn(plan *pin.Plan, dir, source string) (flags []string) {
 	return distinct(flags)
 }
 
+// describeOwnBuild returns the error message for a directory whose terraform.d/plugins has its own versions of a provider, with the ways to
+// resolve that. roots are the --root flags for the command that it offers.
 func describeOwnBuild(dir string, use pin.Use, versions, roots []string, tool provider.Tool) string {
 	folder, name := path.Join(dir, source.ImpliedMirrorDir, use.Source), pin.Short(use.Source, tool)
 	upgrade := hub.LockCommand("--upgrade="+name+":VERSION", shell.Words(roots...)) // a plain run would keep the locked release

@@ -18,11 +18,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// The lockfile can have another decision than the record for two reasons. Someone has restored an earlier lockfile, and the record is
-// right. Or a branch with a release of generation 17 or earlier has upgraded, and changed only the lockfile. After a squash or a rebase the
-// two look the same, so the record stays, and the report offers the upgrade.
+// MODULE.bazel.lock can disagree with the decisions in mirror_json, "the record", for two reasons. A user has restored an earlier
+// MODULE.bazel.lock, and the record is right. Or a branch with a release of format generation 17 or earlier has upgraded, and changed only
+// MODULE.bazel.lock. After a squash or a rebase the two cases look the same, so the record stays, and the report offers the upgrade.
 
-// recordDifferences returns what a check finds wrong with the record, and the decisions of the lockfile that it overrules.
+// recordDifferences returns a check's findings about the decisions in mirror_json: those that MODULE.bazel.lock contradicts, stray keys,
+// and those that are missing or differ from the choice.
 func recordDifferences(g gathered, c choice, verified fact.Facts) (differences []verifier.Difference) {
 	for _, key := range g.record.inUse.Overruled(g.record.storedFacts) {
 		lines := describeOverruled(g, key, g.record.storedFacts.Decision(key))
@@ -34,7 +35,7 @@ func recordDifferences(g gathered, c choice, verified fact.Facts) (differences [
 		differences = append(differences, verifier.Difference{File: g.record.path, Name: key, Lines: lines, IsOutdated: true})
 	}
 	wanted := recordAfter(g, c, verified)
-	if c.diff != "" || !g.record.lacks(wanted) { // the edit of the entries explains the record's
+	if c.diff != "" || !g.record.lacks(wanted) { // the diff of the generated lines already explains the changed decisions
 		return differences
 	}
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
@@ -51,8 +52,8 @@ func recordDifferences(g gathered, c choice, verified fact.Facts) (differences [
 	return differences
 }
 
-// overruledWarnings names the decisions of the lockfile that a run drops for those of the record. The extension has usually dropped them
-// before the run starts, so it looks at the last commit too.
+// overruledWarnings returns a warning for each version or commit in MODULE.bazel.lock that is dropped because mirror_json has another. The
+// extension has usually dropped it before the run starts, so this looks at the last commit too.
 func overruledWarnings(ctx context.Context, g gathered, c choice, verified fact.Facts) (warnings []string) {
 	dropped := overruledInHead(ctx, g)
 	for _, key := range g.record.inUse.Overruled(g.record.storedFacts) {
@@ -73,7 +74,8 @@ func overruledWarnings(ctx context.Context, g gathered, c choice, verified fact.
 	return warnings
 }
 
-// overruledInHead returns the decisions of HEAD's lockfile that HEAD's record overrules, where the working tree still has that record.
+// overruledInHead returns the versions and commits in HEAD's MODULE.bazel.lock that differ from the decisions in HEAD's mirror_json. It
+// omits a key whose decision the working tree has changed since.
 func overruledInHead(ctx context.Context, g gathered) fact.Decisions {
 	overruled := fact.Decisions{}
 	if len(g.record.inUse) == 0 {
@@ -96,7 +98,8 @@ func overruledInHead(ctx context.Context, g gathered) fact.Decisions {
 	return overruled
 }
 
-// describeOverruled names both decisions of a key, and the command that takes the lockfile's.
+// describeOverruled returns the lines which say that MODULE.bazel.lock has the value overruled for key, while mirror_json has another. They
+// end with the --upgrade command that selects the overruled value.
 func describeOverruled(g gathered, key, overruled string) []string {
 	source := pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool)
 	flag := "--upgrade=" + source
@@ -110,6 +113,7 @@ func describeOverruled(g gathered, key, overruled string) []string {
 	return describeOverruling(g, key, overruled, shell.Word(flag))
 }
 
+// describeOverruling formats the lines of describeOverruled, with flags as the arguments of the command.
 func describeOverruling(g gathered, key, overruled string, flags ...string) []string {
 	source := module.Shown(pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool))
 	return []string{

@@ -19,8 +19,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// checkRequiredVersions warns of the required_version constraints that exclude the version which a directory selects. Where rules can
-// choose another locked version, sync checks that choice.
+// checkRequiredVersions returns one warning, with advice, if any required_version excludes the Terraform release that its directory
+// selects. If several releases are locked, it skips the directories with a rule, because a rule can choose its release, and sync checks
+// that choice.
 func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []string {
 	tool, versions := g.Lock.Request.Tool, selectableVersions(g, recorded)
 	if len(versions) == 0 {
@@ -73,7 +74,8 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 		tool, strings.Join(distinct(excluded), " and "), strings.Join(examples, ", "), advice)}
 }
 
-// otherVersionsAdvice takes what each directory wants, which is empty if its needs contradict each other.
+// otherVersionsAdvice returns advice to add the wanted versions to other_versions of tf.download. An empty element stands for a directory
+// whose requirements contradict each other. That element, and a version that is too old, get their own advice.
 func otherVersionsAdvice(g gathered, wanted []string) string {
 	var quoted, advice []string
 	for _, version := range distinct(wanted) {
@@ -97,7 +99,8 @@ func otherVersionsAdvice(g gathered, wanted []string) string {
 	return strings.Join(slices.Compact(advice), "\n  ")
 }
 
-// selectableVersions returns those among which with_mirror selects, beginning with the default. There are none for tf.local.
+// selectableVersions returns the locked Terraform releases among which with_mirror selects, with the default first, or nil for tf.local.
+// recorded has this run's new facts, which override the stored ones, and may be nil.
 func selectableVersions(g gathered, recorded fact.Facts) []string {
 	request, facts := g.Lock.Request, maps.Clone(g.facts)
 	maps.Copy(facts, recorded)
@@ -114,7 +117,7 @@ func selectableVersions(g gathered, recorded fact.Facts) []string {
 	return versions
 }
 
-// lockedToolVersion returns the default version, or "" for tf.local.
+// lockedToolVersion returns the default version of Terraform or OpenTofu, or "" for tf.local.
 func lockedToolVersion(request *fact.Request, facts fact.Facts) string {
 	if request.LocalTool != "" {
 		return ""
@@ -122,7 +125,8 @@ func lockedToolVersion(request *fact.Request, facts fact.Facts) string {
 	return cmp.Or(selectedVersion(request, facts), request.ToolVersion) // the latter is from before an upgrade
 }
 
-// requiredVersions returns those of a directory and of the modules that it calls, by their places in the workspace.
+// requiredVersions returns the required_version constraints of a directory and of the modules that it calls, keyed by a place such as
+// "prod/main.tf:3". base is the directory to which the file names in d are relative.
 func requiredVersions(d *config.Directory, base string) map[string]config.ToolRequirement {
 	all := map[string]config.ToolRequirement{}
 	for _, required := range d.ToolRequirements {

@@ -46,13 +46,14 @@ type Report struct {
 	IsFirst     bool        `json:"-"` // nothing was locked before, so every dependency is an addition
 	Diffs       []string    `json:"-"` // of a check
 	Failures    []fact.Kind `json:"-"` // of providers and remote modules
-	IsBusy      bool        `json:"-"` // a failure may be temporary
+	IsBusy      bool        `json:"-"` // one of the failures may be temporary
 	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that
 	Cures       []string    `json:"-"` // for people, after the errors
 	Exclusions  []string    `json:"-"` // the directives that leave out the new directories which cannot be read or resolved
 }
 
-// addUnknown reports the calls of remote modules that are not known.
+// addUnknown adds to MissingModules a tf.module tag for each remote call whose module could not be read. A call whose source is not static
+// gets a warning instead.
 func (r *Report) addUnknown(in pin.Input) {
 	tool := in.Now.Tool
 	for _, c := range in.Consumers {
@@ -78,11 +79,12 @@ func (r *Report) addUnknown(in pin.Input) {
 	}
 }
 
+// notStatic returns the warning for a module call whose source cannot be evaluated.
 func notStatic(call config.Call) string {
 	return fmt.Sprintf("%s:%d: the source of %s is not static, so its requirements are unknown", call.File, call.Line, call.Address)
 }
 
-// addLocked reports what locking has done.
+// addLocked copies the verifier's failures, edited files, problems and warnings into the report.
 func (r *Report) addLocked(co checkout, locked *verifier.Report) {
 	for _, row := range locked.Rows {
 		if row.Error != nil {
@@ -99,7 +101,8 @@ func (r *Report) addLocked(co checkout, locked *verifier.Report) {
 	r.Warnings = append(r.Warnings, fact.Warnings(fromOthers)...)
 }
 
-// complete adds what the plan and the generated workspace tell, and sorts the lists.
+// complete fills in the rest of sync's report from the plan, the workspace's findings and the summary of the generated rules. It sorts most
+// lists, and removes their duplicates.
 func (r *Report) complete(plan *pin.Plan, w *buildfiles.Workspace, generated buildfiles.Summary) {
 	for _, c := range plan.Consumers {
 		if !c.HasRule() && c.Gathered { // a kept requirement, which has no rule to report it
@@ -139,7 +142,7 @@ func (m Move) String() string {
 	return fmt.Sprintf("%s has moved to %s, and keeps its versions", m.From, m.To)
 }
 
-// Rename is a root that continues one of another name, and keeps its versions.
+// Rename is a root target that has got another name, and keeps its versions.
 type Rename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -150,7 +153,8 @@ func (r Rename) String() string {
 	return fmt.Sprintf("%s continues %s, and keeps its locked versions", r.To, r.From)
 }
 
-// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name.
+// movesOf takes the new label of each relabeled root target, by its old label. It returns a Move for each package that has changed, and a
+// Rename for each target whose name has changed.
 func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
 	moves, renames = []Move{}, []Rename{}
 	for _, old := range slices.Sorted(maps.Keys(continued)) {
@@ -166,7 +170,8 @@ func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
 	return moves, renames
 }
 
-// ofRoots drops the Terragrunt units from the holders of retained versions: --prune does not concern them.
+// ofRoots returns retained, which maps entries to their holders, with only the holders that are labels of root targets. The others are
+// Terragrunt units, which --prune does not concern.
 func ofRoots(retained map[string][]string) map[string][]string {
 	roots := map[string][]string{}
 	for entry, holders := range retained {
@@ -179,5 +184,5 @@ func ofRoots(retained map[string][]string) map[string][]string {
 	return roots
 }
 
-// distinct returns the values of lists in order, each once, and never nil.
+// distinct returns the values of all lists, sorted and without duplicates. The result is never nil.
 func distinct(lists ...[]string) []string { return buildtree.Sorted(slices.Concat(lists...)) }

@@ -10,7 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// templateNotes names the stacks that could be locked without a directive, and says if a run removes the text of templates.
+// templateNotes returns a note if the run removes the text of remote templates from MODULE.bazel.lock, and a note on the stacks whose
+// remote templates could be locked if a directive were removed. locked has the facts after the run, and may be nil.
 func templateNotes(g gathered, locked fact.Facts) (lines []string) {
 	if locked != nil && hasTemplateText(g.facts) && !hasTemplateText(locked) {
 		lines = append(lines, "MODULE.bazel.lock loses the text of remote templates. Git's history still has it, so replace any secret in them.")
@@ -22,7 +23,7 @@ func templateNotes(g gathered, locked fact.Facts) (lines []string) {
 	return lines
 }
 
-// hasTemplateText reports whether any template has a fact of generation 17.
+// hasTemplateText reports whether any fact holds the full text of a remote template, as in format generation 17.
 func hasTemplateText(facts fact.Facts) bool {
 	for key, raw := range facts {
 		var calls fact.ModuleCalls
@@ -34,7 +35,8 @@ func hasTemplateText(facts fact.Facts) bool {
 	return false
 }
 
-// omittedUnits counts the selected units that a view or a report lacks. Nothing tells how many an unread stack would generate.
+// omittedUnits returns a warning with the number of selected units and nested stacks that a view or a report omits because they are not
+// locked, or nil. An unread stack counts as one, since nothing tells how many units it would generate.
 func omittedUnits(g gathered, plan *pin.Plan) []string {
 	isSelected := func(dir string) bool { return plan.Upgrade.Selects(&pin.Consumer{Dir: dir}) }
 	isUnresolved := func(c *pin.Consumer) bool { return c.IsUnit() && c.Config.HasUnresolved() && plan.Upgrade.Selects(c) }

@@ -21,8 +21,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// checkToolChoices warns of the files that ask for another tool or version than with_mirror runs. stops are those of the wrapper,
-// and that of a version file at the top.
+// checkToolChoices compares version files and Terragrunt's terraform_binary with the tool and version that with_mirror runs. stops are
+// errors: a deployed directory that the wrapper would refuse to run, or a version file at the top that names another minor release. Other
+// disagreements, and unreadable version files, are warnings.
 func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, warnings []string) {
 	tool, versions := string(g.Lock.Request.Tool), selectableVersions(g, recorded)
 	needs := toolNeeds(g, plan)
@@ -35,7 +36,7 @@ func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, w
 					stop.Advice[0] += ". To keep their versions, also write " + strings.Join(files, ", ")
 				}
 				stops = append(stops, describeStop(stop))
-				delete(needs, dir) // no other version runs there
+				delete(needs, dir) // the wrapper refuses to run there, so no further warning applies
 			}
 		}
 	}
@@ -62,13 +63,16 @@ func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, w
 	return distinct(stops), append(warnings, overruledTerragrunt(g)...)
 }
 
-// topVersionFileStops is the part of checkToolChoices that sync needs, since no later command refuses such a file.
+// topVersionFileStops returns an error message if the version file at the top of the workspace names another minor release than
+// tf.download. Sync needs this part of checkToolChoices, since no later command refuses such a file.
 func topVersionFileStops(g gathered, plan *pin.Plan, facts fact.Facts) []string {
 	version := cmp.Or(selectableVersions(g, facts)...)
 	_, contradicting := overruledVersionFiles(g, slices.Sorted(maps.Keys(toolNeeds(g, plan))), version)
 	return describeContradicting(contradicting, version)
 }
 
+// describeContradicting returns an error message, with advice, for each version file that names another minor release than version, which
+// is the default of tf.download.
 func describeContradicting(contradicting []toolfile.Choice, version string) (stops []string) {
 	for _, c := range contradicting {
 		stops = append(stops, describeStop(&toolversion.Stop{
@@ -83,6 +87,7 @@ func describeContradicting(contradicting []toolfile.Choice, version string) (sto
 	return stops
 }
 
+// describeStop formats a stop as its cause, followed by an indented line for each piece of advice.
 func describeStop(stop *toolversion.Stop) string {
 	text := printable.Line(stop.Cause) + "."
 	for _, line := range stop.Advice {
@@ -118,11 +123,13 @@ func overruledTerragrunt(g gathered) []string {
 		tools[i].Version, abridged(files), fact.OldestTerragrunt, hub.LockCommand())}
 }
 
+// describeChoice returns a text such as "prod/.terraform-version (terraform 1.9.5)".
 func describeChoice(c toolfile.Choice) string {
 	return fmt.Sprintf("%s (%s %s)", c.File, c.Tool, c.Version)
 }
 
-// unmetVersionFiles describes the files that exclude the version which their directories select, and returns what would fit those.
+// unmetVersionFiles returns a description of each version file that excludes the release which its directory selects among versions. wanted
+// has, for each, the element of other_versions that would satisfy the directory.
 func unmetVersionFiles(needs map[string]toolversion.Needs, versions []string) (files, wanted []string) {
 	if len(versions) == 0 {
 		return nil, nil
@@ -136,7 +143,8 @@ func unmetVersionFiles(needs map[string]toolversion.Needs, versions []string) (f
 	return files, wanted
 }
 
-// unreadFileWarnings is also for the views, which show a directory with such a file as if it had asked for no version.
+// unreadFileWarnings returns one warning that lists the version files which cannot be read or understood, or nil. The views need it too,
+// because they show a directory with such a file as if it had asked for no version.
 func unreadFileWarnings(g gathered, needs map[string]toolversion.Needs, versions []string) []string {
 	problems := unreadVersionFiles(g, needs)
 	if len(problems) == 0 || len(versions) == 0 {
@@ -146,7 +154,8 @@ func unreadFileWarnings(g gathered, needs map[string]toolversion.Needs, versions
 		"  Write a version such as %s in each, or delete it", abridged(problems), versions[0])}
 }
 
-// unreadVersionFiles describes the files that cannot be read or understood, at the top and nearest to each directory.
+// unreadVersionFiles returns a line for each version file that cannot be read or understood, at the top or nearest to a directory. It
+// accepts "min-required" if the directories below the file have exact required_version constraints.
 func unreadVersionFiles(g gathered, needs map[string]toolversion.Needs) []string {
 	choices, err := toolfile.AtTop(g.dir)
 	problems, isExact := []error{err}, withExactRequirements(needs)
@@ -167,8 +176,8 @@ func unreadVersionFiles(g gathered, needs map[string]toolversion.Needs) []string
 	return nil
 }
 
-// withExactRequirements returns the version files below which a directory has an exact required_version, and no deployed one lacks that.
-// The empty name stands for the file at the top.
+// withExactRequirements reports for each version file whether some directory below it has an exact required_version, and every deployed
+// directory below it has one. The empty name stands for the file at the top.
 func withExactRequirements(needs map[string]toolversion.Needs) map[string]bool {
 	isExact := map[string]bool{}
 	for _, n := range needs {
@@ -179,11 +188,11 @@ func withExactRequirements(needs map[string]toolversion.Needs) map[string]bool {
 	return isExact
 }
 
-// overruledVersionFiles describes the nearest version file of each directory, if it selects nothing: it names the other tool, or it is
-// at or above the top and excludes the default version. version is empty for tf.local.
+// overruledVersionFiles returns descriptions of the nearest version files of dirs that have no effect: a file that names the other tool, or
+// that is at or above the top and excludes the default version. version is empty for tf.local.
 //
-// A file at the top with another minor release is returned as contradicting instead. A bot or a colleague who edits it expects the root
-// modules to follow. A file above the top may be meant for other projects of the repository.
+// A file at the top with another minor release is returned as contradicting instead, because a bot or a colleague who edits it expects the
+// root modules to follow. A file above the top may be meant for other projects of the repository.
 func overruledVersionFiles(g gathered, dirs []string, version string) (files []string, contradicting []toolfile.Choice) {
 	isOurs := func(c toolfile.Choice) bool { return c.Tool == g.Lock.Request.Tool }
 	for _, choices := range nearestChoices(g.dir, dirs) {
@@ -199,7 +208,8 @@ func overruledVersionFiles(g gathered, dirs []string, version string) (files []s
 	return files, contradicting
 }
 
-// nearestChoices searches upward from each directory, as version managers do, and returns the choices of each directory that it finds.
+// nearestChoices searches upward from each of dirs for the nearest directory with version files, as version managers do. It returns one
+// list for each directory that it finds, with the tools and versions that the files there request.
 func nearestChoices(top string, dirs []string) (found [][]toolfile.Choice) {
 	isVisited := map[string]bool{}
 	for _, dir := range dirs {
@@ -218,7 +228,8 @@ func nearestChoices(top string, dirs []string) (found [][]toolfile.Choice) {
 	return found
 }
 
-// refusedBinaries describes each terraform_binary of a unit that is not known to name the tool.
+// refusedBinaries returns the FILE:LINE of each unit's terraform_binary that is not known to name the workspace's tool. with_mirror refuses
+// to run such a unit.
 func refusedBinaries(g gathered) (places []string) {
 	tree, units := g.rules.tree, matchedUnits(g)
 	if len(units) == 0 || !mentionsBinary(tree) {
@@ -234,7 +245,8 @@ func refusedBinaries(g gathered) (places []string) {
 	return places
 }
 
-// mentionsBinary spares most workspaces a further evaluation of all units.
+// mentionsBinary reports whether any .hcl or .hcl.json file in tree contains "terraform_binary". This cheap test spares most workspaces a
+// further evaluation of all units.
 func mentionsBinary(tree *buildtree.Tree) bool {
 	for _, d := range tree.All {
 		for _, name := range d.Files {

@@ -10,7 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// toolNeeds returns those of each directory and unit, as the wrapper will read them. It leaves out the rules that sync judges.
+// toolNeeds returns what each directory and unit requires of Terraform's version, through version files and required_version, as the
+// wrapper will read it. It omits a directory whose rules specify their own version, which sync checks.
 func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 	needs, isUnit := map[string]toolversion.Needs{}, map[string]bool{}
 	for _, dir := range matchedUnits(g) { // not every unit is a consumer
@@ -42,7 +43,7 @@ func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 	return needs
 }
 
-// localSources returns the directories that units deploy.
+// localSources returns the local directories that Terragrunt units have as their source, relative to the workspace.
 func localSources(plan *pin.Plan) map[string]bool {
 	dirs := map[string]bool{}
 	for _, c := range plan.Consumers {
@@ -55,10 +56,12 @@ func localSources(plan *pin.Plan) map[string]bool {
 	return dirs
 }
 
+// hasOwnVersion reports whether a consumer's rule, or that of one of its root targets, specifies a version of Terraform.
 func hasOwnVersion(c *pin.Consumer) bool {
 	return c.ToolVersion != "" || slices.ContainsFunc(c.Roots, hasOwnVersion)
 }
 
+// dirsAbove returns the set of all ancestors of dirs.
 func dirsAbove(dirs []string) map[string]bool {
 	above := map[string]bool{}
 	for _, dir := range dirs {

@@ -12,10 +12,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// unlockedInCommit names the entries that HEAD declares, but whose facts only the working tree has. Without --lockfile_mode=off, the
-// extension records a forgotten entry before the check starts, which would then find nothing to do.
+// unlockedInCommit returns "SOURCE VERSION" for each requirement that HEAD declares, but whose facts only the working tree's
+// MODULE.bazel.lock has. Without --lockfile_mode=off, the extension records a forgotten requirement before the check starts, which would
+// then find nothing to do. needed has the facts that the run keeps.
 //
-// This catches a mistake, not an attacker. A check still passes after a lock and `git reset --hard` on one machine.
+// This catches a mistake, not an attacker. A check still passes after a run of the lock target and `git reset --hard` on one machine.
 func unlockedInCommit(ctx context.Context, g gathered, needed fact.Facts) (entries []string) {
 	server := lockfile.FindServer(g.Executable, g.Lock.Lockfile)
 	if server == nil || !g.hasFacts {
@@ -31,7 +32,8 @@ func unlockedInCommit(ctx context.Context, g gathered, needed fact.Facts) (entri
 	for key, value := range g.facts {
 		about := fact.ParseKey(key)
 		switch {
-		case needed[key] == nil, about.Topic == fact.SignerTopic, about.Topic == fact.HashTopic, fact.IsStackKey(key): // a build does without
+		// A build does not need these facts.
+		case needed[key] == nil, about.Topic == fact.SignerTopic, about.Topic == fact.HashTopic, fact.IsStackKey(key):
 		case committed[key] == nil, g.record.inUse[key] != "" && committed.Decision(key) != g.record.inUse[key]:
 			var selection fact.Selection
 			if about.Topic == fact.SelectionTopic && json.Unmarshal(value, &selection) == nil {
@@ -56,8 +58,9 @@ func headOf(ctx context.Context, g gathered) string {
 	return ""
 }
 
-// onlyLockfileIsEdited reports whether the lockfile is untracked or has unstaged changes, while the files that declare entries are HEAD's.
-// It sees no edit in a Git submodule or outside the repository, so an entry from there fails the check until the next lock.
+// onlyLockfileIsEdited reports whether MODULE.bazel.lock is untracked or has unstaged changes, while MODULE.bazel and the other files that
+// declare requirements are as in HEAD. It sees no edit in a Git submodule or outside the repository, so a requirement from there fails the
+// check until the lock target has run.
 func onlyLockfileIsEdited(ctx context.Context, g gathered) bool {
 	lockfileName := filepath.Base(g.Lock.Lockfile)
 	repo, inRepository, _ := git.Find(g.abs(lockfileName))

@@ -16,7 +16,7 @@ import (
 
 // These warnings are about packages that are locked, and that some runs cannot use.
 
-// lostPlatformWarnings names the changes to a version that lacks a platform of the former one.
+// lostPlatformWarnings returns a warning for each change whose new version has no package for a platform that the old version had.
 func lostPlatformWarnings(g gathered, changes []resolution.Change, verified fact.Facts) (warnings []string) {
 	changes = slices.Clip(changes)
 	for source, named := range g.input.Upgrade.Sources {
@@ -43,8 +43,9 @@ func lostPlatformWarnings(g gathered, changes []resolution.Change, verified fact
 	return distinct(warnings)
 }
 
-// oldTerraformWarnings names the module calls whose locked copies their directory's Terraform would discard. The facts have only the
-// normal form of a call inside a remote module, so init reports those.
+// oldTerraformWarnings returns a warning for each module call whose locked copy an old Terraform would discard and download again. Before
+// 1.1, Terraform compares the text of a source instead of its normal form. Nested calls are left to init, because the facts have only their
+// normal form.
 func oldTerraformWarnings(g gathered, plan *pin.Plan, recorded fact.Facts) (warnings []string) {
 	tool, versions := g.Lock.Request.Tool, selectableVersions(g, recorded)
 	if !slices.ContainsFunc(versions, func(version string) bool { return module.ComparesText(tool, version) }) {

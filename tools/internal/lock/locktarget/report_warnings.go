@@ -20,7 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// abridged joins a few of some texts, and counts the others.
+// abridged sorts texts, drops duplicates, and joins the first few, with a count of the rest.
 func abridged(texts []string) string { return printable.Few(distinct(texts)) }
 
 // unknownModules returns the calls whose modules could not be read, except those that unknownVersions reports.
@@ -30,8 +30,8 @@ func unknownModules(d *config.Directory) []config.Call {
 	})
 }
 
-// unknownVersions warns of the calls whose version depends on a variable that only the command, or a remote module, gets. It
-// also warns of those whose source or version depends on a function that is not evaluated.
+// unknownVersions returns a warning for each module call whose version depends on a variable that only the command, or a remote module,
+// gets. It also warns of each call whose source or version depends on a function that is not evaluated.
 func unknownVersions(plan *pin.Plan) (warnings []string) {
 	for _, c := range plan.Consumers {
 		if !c.IsValid() {
@@ -62,7 +62,8 @@ func unknownVersions(plan *pin.Plan) (warnings []string) {
 	return distinct(warnings)
 }
 
-// unwrittenMirror warns if the file that tf.download names needs generating, and this target is not going to write it.
+// unwrittenMirror returns a warning if the mirror_json that tf.download names must be generated, this lock target does not write it, and
+// the file is missing or no other target writes it.
 func unwrittenMirror(ctx context.Context, g gathered) []string {
 	name := g.Lock.Request.MirrorJSON
 	if g.mirror.path != "" || name == "" || isHandWritten(g.abs(name)) {
@@ -78,21 +79,23 @@ func unwrittenMirror(ctx context.Context, g gathered) []string {
 		"give a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
 }
 
-// isHandWritten reports whether a mirror_json is neither missing, empty nor generated.
+// isHandWritten reports whether the mirror_json at filename has hand-written entries and no generated lines. It is also true for a file
+// that cannot be parsed, and false for a missing or empty file.
 func isHandWritten(filename string) bool {
 	text, _ := mirrorjson.Read(filename) // the extension reports an invalid file
 	file, err := mirrorjson.Parse(text)
 	return err != nil || len(file.Manual()) > 0 && !file.IsGenerated()
 }
 
-// lacksWriter reports whether no lock target writes a mirror_json.
+// lacksWriter reports whether no lock target in the BUILD files writes the mirror_json called name. It is false if they cannot be read.
 func lacksWriter(ctx context.Context, co checkout, name string) bool {
 	co.mirror.name = name
 	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: true, OnlyPins: true})
 	return err == nil && r.workspace.HasIdleLockTarget()
 }
 
-// unmatchedSigners warns of a misspelled key of signers in a first lock. Once mirror_json has entries, the extension does.
+// unmatchedSigners returns a warning for each key in signers of tf.download that matches no required provider, and so may be misspelled. It
+// does so only while mirror_json is empty, because the extension warns from then on.
 func unmatchedSigners(g gathered, c choice) (warnings []string) {
 	if g.mirror.path == "" || g.mirror.file.IsGenerated() || len(g.mirror.file.Manual()) > 0 {
 		return nil
@@ -107,7 +110,8 @@ func unmatchedSigners(g gathered, c choice) (warnings []string) {
 	return warnings
 }
 
-// ignoredLocks warns of the files that lock_files writes in vain.
+// ignoredLocks returns a warning if Git ignores any .terraform.lock.hcl that lock_files writes, because the check then fails in other
+// checkouts.
 func ignoredLocks(ctx context.Context, g gathered) []string {
 	if len(g.scope.dependencyLocks) == 0 {
 		return nil
@@ -125,7 +129,8 @@ func ignoredLocks(ctx context.Context, g gathered) []string {
 		"Remove %s from .gitignore and commit them%s", abridged(ignored), lockFile, alternative)}
 }
 
-// movedLocks warns of each version that has moved in a committed lock file, although no upgrade or merge has asked for that.
+// movedLocks returns a warning for each provider version that changes in a committed .terraform.lock.hcl because of a constraint, although
+// no upgrade or merge has asked for that. written has the paths of the files that the run writes.
 func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string) {
 	isWritten := xslices.Set(xslices.Map(written, g.relative))
 	files, dirs := map[string][]string{}, map[string][]string{} // by move
@@ -153,7 +158,8 @@ func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string
 	return distinct(warnings)
 }
 
-// sparseWarning says that absent directories keep their records. They may need any package, so none leaves the mirror.
+// sparseWarning returns a warning that the directories outside a sparse checkout keep their versions, or nil if absent is empty. They may
+// need any package, so none leaves the mirror.
 func sparseWarning(absent map[string]bool) []string {
 	if len(absent) == 0 {
 		return nil
