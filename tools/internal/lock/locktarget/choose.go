@@ -13,7 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// command is the one that a choice is made for.
+// command says whether a choice is made for the lock target or for sync.
 type command int
 
 const (
@@ -26,23 +26,24 @@ type choice struct {
 	command command
 	plan    *pin.Plan
 	pin.Mirror
-	file     mirrorjson.File // with the lines of the mirror
-	manifest *fact.Request   // likewise
-	diff     string          // empty if mirror_json is up to date
+	file     mirrorjson.File // the new content of mirror_json
+	manifest *fact.Request   // the manifest, with the entries of file
+	diff     string          // of mirror_json; empty if that file is up to date
 	placement
-	edits       []versionsEdit
-	outdated    []string        // the directories whose records fail a check
-	staleLocks  []*pin.Consumer // the directories whose lock files have to be rewritten
-	kept        []pin.StateProvider
-	adopted     []pin.StateProvider // from lock files, including those that have failed
-	unrequired  []pin.StateProvider // all entries of lock files that only a state may need
+	edits       []versionsEdit      // of the locked.tfversions files
+	outdated    []string            // the directories whose records fail a check
+	staleLocks  []*pin.Consumer     // the consumers whose .terraform.lock.hcl must be rewritten
+	kept        []pin.StateProvider // the providers that stay locked because a state may need them
+	adopted     []pin.StateProvider // those newly kept from a .terraform.lock.hcl, even if they fail verification
+	unrequired  []pin.StateProvider // all entries of .terraform.lock.hcl files that only a state may need
 	pruned      map[string]bool     // the directories that --prune applies to
-	prunes      bool
-	isPartial   bool // something that may need an entry or a fact could not be read
-	writesLists bool // in BUILD files
+	prunes      bool                // --prune is given, and all directories could be read
+	isPartial   bool                // something that may need an entry or a fact could not be read
+	writesLists bool                // the run writes the lists of versions in BUILD files
 }
 
-// choose makes a choice, with the remote templates that it gives Terragrunt's stacks. It replaces g if it has to read the stacks again.
+// choose selects the versions of all consumers, without verifying them, and adds its warnings to g. If the selection gives a Terragrunt
+// stack other remote templates, it reads the checkout again and replaces *g.
 func choose(ctx context.Context, g *gathered, catalog *pin.Catalog, cmd command) (choice, error) {
 	plan, err := settlePlan(ctx, g, catalog, followTemplates)
 	if err != nil {
@@ -66,7 +67,8 @@ func predict(ctx context.Context, g gathered) (choice, error) {
 	return newChoice(ctx, g, plan, lockCommand), nil
 }
 
-// newChoice derives the mirror and the outdated lock files from a plan, and hands its versions to the workspace.
+// newChoice derives from a plan what the run would store: mirror_json, the locked.tfversions files, the providers kept for states, and
+// which .terraform.lock.hcl files are stale. It also passes the versions to the rules of the optional targets. It writes nothing.
 func newChoice(ctx context.Context, g gathered, plan *pin.Plan, cmd command) choice {
 	c := choice{command: cmd, plan: plan, manifest: plan.Manifest, staleLocks: plan.LockFiles.StaleLocks()}
 	c.isPartial = g.rules.hasUnread || hasIncompleteConsumer(plan)
@@ -91,7 +93,7 @@ func newChoice(ctx context.Context, g gathered, plan *pin.Plan, cmd command) cho
 		c.pruned = plan.SelectedDirectories()
 		c.staleLocks = append(c.staleLocks, plan.Retention.PrunedLocks(slices.DeleteFunc(slices.Clone(c.unrequired), c.spares))...)
 	}
-	if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
+	if g.writes { // a check cannot tell a new directory from one that an earlier release has locked without naming it
 		c.adopted = append(plan.Retention.Adopted(c.unrequired), plan.Retention.AdoptedByUnknown(g.rules.units.UnknownSources)...)
 		c.adopted = slices.DeleteFunc(c.adopted, func(k pin.StateProvider) bool { return !c.spares(k) })
 	}
@@ -112,7 +114,8 @@ func newChoice(ctx context.Context, g gathered, plan *pin.Plan, cmd command) cho
 	return c
 }
 
-// addFiles compares the mirror with the stored files. A sound lock in the former format stays as it is, unless the run writes.
+// addFiles fills in the new contents of mirror_json and the locked.tfversions files, their differences from the stored files, and the
+// outdated directories. In a check, a mirror_json in the former format that still serves every directory is left as it is.
 func (c *choice) addFiles(ctx context.Context, g gathered) {
 	if !g.writes && g.mirror.file.IsFormer() && !g.mirror.isConflicted && len(g.records.files) == 0 && c.plan.FitsFormerLock() {
 		c.Selections, c.Commits, c.Packages = c.plan.HandWrittenSelections(), nil, nil
@@ -140,12 +143,14 @@ func mirrorDiff(stored mirrorFile, next mirrorjson.File) string {
 // lacksDirectories reports whether any directory could not be read, or is not checked out.
 func (c choice) lacksDirectories() bool { return c.isPartial || len(c.plan.Absent) > 0 }
 
-// changesLists reports whether the lock target writes the lists in BUILD files. It leaves them alone unless a version changes.
+// changesLists reports whether the lock target must write the lists of versions in BUILD files: for an upgrade, after it has resolved a
+// conflict in them, or if a list has another version than its consumer uses.
 func changesLists(plan *pin.Plan, r rules) bool {
 	return plan.Upgrade.IsRequested() || len(r.resolved) > 0 || plan.Report.HasStaleLists()
 }
 
-// hasIncompleteConsumer reports whether a configuration that needs a generated mirror could not be read or locked in full.
+// hasIncompleteConsumer reports whether any consumer that depends on the generated mirror may need more than the plan has chosen, because
+// its configuration could not be read or locked in full.
 func hasIncompleteConsumer(plan *pin.Plan) bool {
 	return !plan.HandWritten && slices.ContainsFunc(plan.Consumers, func(c *pin.Consumer) bool {
 		if needsMirror := c.Gathered || plan.Now.Lists[c.Label].HasVersions(); !needsMirror || c.Config == nil {
@@ -155,7 +160,7 @@ func hasIncompleteConsumer(plan *pin.Plan) bool {
 	})
 }
 
-// writesLock reports whether locking has to bring a consumer's lock file up to date.
+// writesLock reports whether the run must update a consumer's .terraform.lock.hcl, because lock_files asks for it or the file is stale.
 func (c choice) writesLock(consumer *pin.Consumer) bool {
 	return consumer.Lock.IsWritten || slices.Contains(c.staleLocks, consumer)
 }

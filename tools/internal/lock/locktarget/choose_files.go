@@ -21,18 +21,19 @@ import (
 // versionsEdit is the new content of a locked.tfversions.
 type versionsEdit struct {
 	name     string // relative to the workspace
-	old, new []byte // nil if the file does not exist
+	old, new []byte // old is nil for a new file, and new is nil for a file to delete
 }
 
-// placement has the records of a choice in their files.
+// placement says in which locked.tfversions each record of a choice is stored.
 type placement struct {
 	files map[string]tfversions.File // by directory
-	homes map[string]string          // the directory of the file that has each record
+	homes map[string]string          // by a record's directory: the directory of the file that holds it
 
-	duplicates []string // the directories that have had the id of another, as a copy has
+	duplicates []string // the directories that had another directory's id, as after a copy
 }
 
-// place gives each record its file and a unique id.
+// place distributes the records of book over locked.tfversions files, and gives each record in book a unique id. Stored records of
+// directories outside the run stay in their files.
 func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book) placement {
 	p := placement{files: map[string]tfversions.File{}, homes: map[string]string{}, duplicates: assignIDs(ctx, g, book)}
 	for home, stored := range g.records.files {
@@ -64,7 +65,8 @@ func place(ctx context.Context, g gathered, plan *pin.Plan, book tfversions.Book
 	return p
 }
 
-// assignIDs gives an id to each record without one. A repeated id stays with the directory that has had it first.
+// assignIDs gives a new id to each record in book that has none, or that shares its id with another. It returns the directories whose
+// shared id it has replaced. If prod was copied to dev, prod keeps the id, because it has had it first according to Git.
 func assignIDs(ctx context.Context, g gathered, book tfversions.Book) (duplicates []string) {
 	head := sync.OnceValue(func() tfversions.Book {
 		if state, err := g.pastRecords(nil, tfversions.Book{}).At(ctx, "HEAD"); err == nil { // there may be no commit
@@ -92,8 +94,8 @@ func assignIDs(ctx context.Context, g gathered, book tfversions.Book) (duplicate
 	return duplicates
 }
 
-// isCopyOf reports whether a committed directory has got its id from another one. Without a commit between the two, as in a shallow clone,
-// the original is the one from whose path the id was derived.
+// isCopyOf reports whether dir was copied from original, given that HEAD has the same id in both. It checks which of the two had the id
+// first in Git's history. If that does not tell, as in a shallow clone, the original is the directory from whose path the id was derived.
 func isCopyOf(ctx context.Context, g gathered, dir, original, id string) bool {
 	fileOf := func(dir string) string { return path.Join(g.records.homes[dir], tfversions.FileName) }
 	hadItBefore := func(first, second string) bool {
@@ -113,18 +115,19 @@ func isCopyOf(ctx context.Context, g gathered, dir, original, id string) bool {
 	return hadItBefore(original, dir) || isDerived && !hadItBefore(dir, original)
 }
 
-// roleChooser decides where records are stored.
+// roleChooser decides in which locked.tfversions a record is stored.
 type roleChooser struct {
 	gathered
-	stacks     map[string]string
+	stacks     map[string]string          // the stack file of each generated unit
 	consumers  map[string][]*pin.Consumer // by directory, without roots
 	submodules []string
-	ignored    []string
-	hasInvalid bool // a directory cannot be read or is not checked out, so it may call any module
+	ignored    []string // see ignoredDirectories
+	hasInvalid bool     // a directory cannot be read or is not checked out, so it may call any module
 }
 
-// ignoredDirectories returns the directories with a new record that Git ignores as a whole. Their code was added with --force, and no
-// line in a .gitignore can make an exception for a file there. If mirror_json is ignored too, the workspace is not meant for Git.
+// ignoredDirectories returns the directories that get a first record, and that Git ignores as a whole. Their code was added with --force,
+// and no line in a .gitignore can make an exception for a file there. It returns none if mirror_json is ignored too, because the workspace
+// is then not meant for Git.
 func ignoredDirectories(ctx context.Context, g gathered, book tfversions.Book) []string {
 	dirs := slices.DeleteFunc(slices.Collect(maps.Keys(book)), func(dir string) bool {
 		return g.records.files[g.records.homes[dir]] != nil || dir == "." || !filepath.IsLocal(dir)
@@ -139,7 +142,9 @@ func ignoredDirectories(ctx context.Context, g gathered, book tfversions.Book) [
 	return ignored
 }
 
-// choose returns the directory of the file for a record, and its role there.
+// choose returns the directory of the locked.tfversions that stores dir's record, and the record's role in that file. That is usually dir
+// itself. A generated unit's record goes beside its stack file. That of a shared module, or of a directory that cannot have its own file,
+// goes beside mirror_json. The record of an unreadable directory stays where it is.
 func (c roleChooser) choose(dir string, r *tfversions.Record) (home string, role tfversions.Role) {
 	top, consumers := path.Dir(c.mirror.name), c.consumers[dir]
 	stored, isStored := c.records.homes[dir]
@@ -155,13 +160,15 @@ func (c roleChooser) choose(dir string, r *tfversions.Record) (home string, role
 		return top, tfversions.SharedModule
 	case r.Role == tfversions.Directory && !c.input.Now.Converted[dir], c.input.Gone[dir], c.cannotHaveFile(dir):
 		return top, tfversions.Directory
-	case len(consumers) == 1 && consumers[0].CannotBePlanned(): // it may be published, and each upgrade in its directory would release it
+	// The module may be published, and every upgrade that changed a file in its directory would then release it.
+	case len(consumers) == 1 && consumers[0].CannotBePlanned():
 		return top, tfversions.Directory
 	}
 	return dir, tfversions.InOwnFile
 }
 
-// cannotHaveFile reports whether a new file could not be committed in a directory, or would change a plan.
+// cannotHaveFile reports whether dir must not get its own locked.tfversions. The file could not be committed if dir is outside the
+// workspace, in a Git submodule or ignored. It would change a plan if a configuration in or above dir reads it as data.
 func (c roleChooser) cannotHaveFile(dir string) bool {
 	isInSubmodule := func(submodule string) bool { return fsutil.IsWithin(fsutil.Absolute(c.dir, submodule), c.abs(dir)) }
 	if !filepath.IsLocal(dir) || slices.ContainsFunc(c.submodules, isInSubmodule) || slices.Contains(c.ignored, dir) {
@@ -180,8 +187,8 @@ func (c roleChooser) cannotHaveFile(dir string) bool {
 	}
 }
 
-// edits returns the files whose content changes. New ones come first and deleted ones last, so that a killed run loses no record. A file
-// keeps its conflict while an unreadable directory leaves the choice between the sides open.
+// edits returns the locked.tfversions files to create, change and delete, in that order, so that a killed run loses no record. A file keeps
+// its merge conflict while an unreadable directory leaves the choice between the sides open.
 func (p placement) edits(g gathered) []versionsEdit {
 	tool := g.Lock.Request.Tool
 	var created, changed, deleted []versionsEdit
@@ -206,7 +213,7 @@ func (p placement) edits(g gathered) []versionsEdit {
 	return slices.Concat(created, changed, deleted)
 }
 
-// apply writes or deletes the file.
+// apply writes or deletes the file. It fails if the file has changed since it was read.
 func (e versionsEdit) apply(co checkout) error {
 	if now := fsutil.Load(co.abs(e.name)); now != string(e.old) {
 		return fmt.Errorf("%s changed while this command was running. Run it again", e.name)

@@ -19,8 +19,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// statefulDirectories returns the units and directories under a pattern that may have a state, and no rule that lists their providers.
-// Without a backend, a directory has a local state unless it is a module that others call.
+// statefulDirectories returns the units and directories under a pattern that may have a state, except those whose rule lists their
+// providers. A directory without a backend counts, because it has a local state, unless it is a module that others call.
 func statefulDirectories(g gathered) map[string]bool {
 	stateful := xslices.Set(matchedUnits(g))
 	if len(g.scope.patterns) == 0 {
@@ -36,7 +36,8 @@ func statefulDirectories(g gathered) map[string]bool {
 	return stateful
 }
 
-// matchedUnits returns the directories of the units under a pattern. Those that require nothing have no consumer.
+// matchedUnits returns the directories of the Terragrunt units under the lock target's patterns, including the units that stacks generate.
+// Unlike the consumers, they include the units that require nothing.
 func matchedUnits(g gathered) (dirs []string) {
 	if len(g.scope.patterns) == 0 {
 		return nil
@@ -50,21 +51,24 @@ func matchedUnits(g gathered) (dirs []string) {
 	return append(dirs, g.rules.units.Generated...)
 }
 
-// mayRequire reports whether a provider is kept for a unit whose source is unknown, so that --prune leaves it.
+// mayRequire reports whether a kept provider belongs to a unit whose source cannot be read. The unit may still require it, so --prune keeps
+// it.
 func (c choice) mayRequire(k pin.StateProvider) bool {
 	_, isUnknown := c.plan.UnknownSources[k.Dir]
 	return isUnknown
 }
 
-// spares reports whether --prune is absent, or does not apply to the directory of a provider.
+// spares reports whether a kept provider is safe from --prune, because the run does not prune, or does not select the provider's directory.
 func (c choice) spares(k pin.StateProvider) bool { return !c.pruned[k.Dir] }
 
-// prunable returns the kept providers that only a state may need.
+// prunable returns the kept providers that --prune could remove: all except those of units whose source cannot be read.
 func (c choice) prunable() []pin.StateProvider {
 	return slices.DeleteFunc(slices.Clone(c.kept), c.mayRequire)
 }
 
-// excuseAdopted makes warnings of the failures that concern only the unrequired entries of lock files. The state may not need them.
+// excuseAdopted replaces a failed row of the report with a warning, if no configuration requires that provider version and it was only
+// adopted from a .terraform.lock.hcl. The state may not need it. Changed content stays a failure if the version is also kept for another
+// state.
 func excuseAdopted(report *verifier.Report, c choice) {
 	report.Rows = slices.DeleteFunc(report.Rows, func(row verifier.Row) bool {
 		var dirs []string
@@ -93,7 +97,7 @@ func excuseAdopted(report *verifier.Report, c choice) {
 	})
 }
 
-// stateEntries returns verifier.Job.StateEntries.
+// stateEntries returns the versions of kept providers, by the real path of their .terraform.lock.hcl and by source.
 func stateEntries(co checkout, kept []pin.StateProvider) map[string]map[string]string {
 	entries := map[string]map[string]string{}
 	for _, k := range kept {
@@ -106,7 +110,8 @@ func stateEntries(co checkout, kept []pin.StateProvider) map[string]map[string]s
 	return entries
 }
 
-// sparedLocks returns verifier.Job.SparedLocks. A file that several directories share is spared if any of them is.
+// sparedLocks returns the real paths of the .terraform.lock.hcl files whose kept or unrequired providers --prune must leave. A file that
+// several directories share is spared if any of them is.
 func sparedLocks(co checkout, c choice) map[string]bool {
 	files := map[string]bool{}
 	for _, k := range slices.Concat(c.kept, c.unrequired) {
@@ -117,12 +122,13 @@ func sparedLocks(co checkout, c choice) map[string]bool {
 	return files
 }
 
-// lockFileWith returns the real path of the file that may have an entry for a kept provider.
+// lockFileWith returns the real path of the .terraform.lock.hcl that may have an entry for a kept provider.
 func lockFileWith(co checkout, k pin.StateProvider) string {
 	return fsutil.Canonical(co.abs(cmp.Or(k.LockFile, path.Join(k.Dir, lockFile))))
 }
 
-// uses reports whether a configuration requires a version of a provider. A use has no version once that has failed.
+// uses reports whether any consumer has selected a version of a provider. A consumer that has no version of the provider, as after a failed
+// verification, counts if its constraint allows the version.
 func (c choice) uses(source, version string) bool {
 	return slices.ContainsFunc(c.plan.Consumers, func(consumer *pin.Consumer) bool {
 		use := c.plan.Versions[consumer].Find(source, "")
@@ -130,8 +136,11 @@ func (c choice) uses(source, version string) bool {
 	})
 }
 
-// excuseUnused drops the failures of the lines that nothing uses. Locking removes such a line. A check excuses only what is committed, or
-// the base has, because a later change could select a forged package without a request.
+// excuseUnused removes from the report the failures and moved tags of the packages in mirror_json that no directory uses. A writing run
+// removes such a package's line anyway.
+//
+// A check turns the failure into a warning, but only if the package's facts are those of the base, or else of HEAD. Otherwise a change
+// could add a forged package, which a later change could select without a request.
 func excuseUnused(report *verifier.Report, g gathered, c choice) {
 	// A tag that has moved keeps its commit for a rollback, and holds back no upgrade.
 	maps.DeleteFunc(report.MovedTags, func(name string, _ error) bool { return c.plan.IsUnused(c.Mirror, module.Shown(name), "") })

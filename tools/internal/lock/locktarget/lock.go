@@ -22,21 +22,21 @@ type LockOptions struct {
 	Requirements    []string // paths of the root modules to gather, or patterns
 	Typed           []string // the user's flags, each as one word
 	Upgrade         pin.Upgrade
-	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
+	ForbidDowngrade bool // the check then also asks whether a withdrawn release has forced a downgrade
 	Edit            bool // rewrite the refs and constraints that prevent the Upgrade; see lock_edit.go
 
-	tags   map[string]string                     // as in pinedit.Request
+	tags   map[string]string                     // the tag that --upgrade names for each Git repository; see pinedit.Request
 	review func(*pin.Catalog, *lockResult) error // may stop a run before it writes; nil without Edit
 
 	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 	dir    string            // the working directory, relative to the workspace
-	isView bool
+	isView bool              // set by ReadView
 
-	listsReleases bool // in a view; that reads every version file
+	listsReleases bool // a view also lists each directory's Terraform release, for which it reads every version file
 }
 
-// Lock verifies the chosen versions and updates the files that record versions, or compares them. Of BUILD files it edits
-// only the lists that have versions already.
+// Lock runs the lock target. It chooses and verifies the versions of all directories, writes the files that record them, and returns a
+// report. A check or a dry run only compares those files. In BUILD files, it edits only the lists that have versions already.
 func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*LockReport, error) {
 	o.optional = optional
 	release, err := o.reserve(ctx, o.MirrorJSON, o.Lock.Mode == verifier.Write)
@@ -50,7 +50,8 @@ func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*Loc
 	return o.lockReserved(ctx)
 }
 
-// lockReserved is one run, in a checkout that no other run writes.
+// lockReserved performs one run of the lock target: it gathers, chooses, verifies, compares and, except in a check or a dry run, writes.
+// The caller must have called reserve.
 func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 	writes := o.Lock.Mode == verifier.Write
 	g, err := gatherForLock(ctx, o, writes)
@@ -116,7 +117,8 @@ type proposal struct {
 	warnings []string
 }
 
-// chooseAsAsked makes the first choice of a run. It fails before any verification if the flags or exclude_versions cannot be obeyed.
+// chooseAsAsked makes the first choice of a run, with all requested upgrades and before any verification. It fails if --upgrade, --prune or
+// exclude_versions cannot be obeyed.
 func (o LockOptions) chooseAsAsked(ctx context.Context, g *gathered, catalog *pin.Catalog) (proposal, error) {
 	c, warnings, err := chooseForLock(ctx, g, catalog)
 	if err != nil {
@@ -130,17 +132,18 @@ func (o LockOptions) chooseAsAsked(ctx context.Context, g *gathered, catalog *pi
 	return proposal{c, warnings}, cmp.Or(o.checkNamedProviders(c), c.plan.Checks.CheckExcluded())
 }
 
-// lockResult is what choosing and verifying have come to. The later steps change no version.
+// lockResult is the outcome of choosing and verifying. The later steps change no version.
 type lockResult struct {
-	asked    choice
+	asked    choice // the first choice, with all requested upgrades
 	final    choice // asked, without the upgrades that are held back
 	verified *verifier.Report
 	warnings []string           // about the final choice
-	left     []pin.Hold         // what a promotion has not taken
+	left     []pin.Hold         // where directories still differ from their counterparts after --like
 	lists    []buildtree.Change // the edits of the versions in BUILD files
 }
 
-// verifyForLock verifies a proposal. It fails if the choice that remains is invalid, or gives a promoted directory an untested version.
+// verifyForLock verifies a proposal, and holds back the upgrades that fail. It returns the final choice, with its warnings and the edits of
+// BUILD files. It fails if that choice leaves a listed directory invalid, or gives a directory an untested version under --like.
 func verifyForLock(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin.Catalog, asked proposal) (lockResult, error) {
 	verified, final, err := settle(ctx, g, v, catalog, asked.choice)
 	if err != nil {
@@ -166,7 +169,8 @@ func verifyForLock(ctx context.Context, g *gathered, v *verifier.Verifier, catal
 	return result, nil
 }
 
-// matchedErrors returns why directories under a pattern cannot be read. The others are locked all the same.
+// matchedErrors returns the configuration errors of the directories under a pattern. They do not stop the other directories from being
+// locked.
 func matchedErrors(plan *pin.Plan) (messages []string) {
 	for _, c := range plan.Consumers {
 		if c.Directory().IsMatched {
@@ -197,7 +201,8 @@ func Outdated(ctx context.Context, optional buildfiles.Targets, o LockOptions) (
 	return report, context.Cause(ctx)
 }
 
-// chooseForLock chooses versions. It fails if a listed configuration is invalid, or an upgrade cannot be done as asked.
+// chooseForLock chooses versions for the lock target, and returns the warnings about them. It fails if a directory that the target lists by
+// path is invalid, if a directory may have moved and would change its version, or if an upgrade cannot be done as asked.
 func chooseForLock(ctx context.Context, g *gathered, catalog *pin.Catalog) (c choice, warnings []string, err error) {
 	if c, err = choose(ctx, g, catalog, lockCommand); err != nil {
 		return c, nil, err
@@ -222,7 +227,7 @@ func (c choice) review(catalog *pin.Catalog) (warnings []string, err error) {
 			continue
 		}
 		warnings = append(warnings, consumer.Config.Warnings...)
-		// The error names the call, and a directive the directory.
+		// The module's error already names the call, and the offered directive names the directory.
 		if consumer.Directory().IsMatched && catalog.FailedModule(c.plan, consumer) != nil {
 			continue
 		}
@@ -235,7 +240,8 @@ func (c choice) review(catalog *pin.Catalog) (warnings []string, err error) {
 	return slices.Concat(warnings, unknownVersions(c.plan), behind, c.plan.Checks.UnselectedCallers(), overrulingSourceLocks(c.plan)), err
 }
 
-// checkListed fails if a configuration that the lock target lists is invalid. mayHoldBack excepts those that were valid before the run.
+// checkListed fails if a directory that the lock target lists by path, not by pattern, has configuration errors. With mayHoldBack, it
+// ignores a directory that only the newly chosen modules have made invalid, since their upgrade can still be held back.
 func checkListed(plan *pin.Plan, mayHoldBack bool) error {
 	var problems []string
 	for _, c := range plan.Consumers {

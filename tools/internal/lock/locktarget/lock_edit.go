@@ -20,11 +20,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// --edit wraps an ordinary run. It finds the edits, verifies their packages, and writes them. The run then treats them as the user's, but
-// writes nothing unless they pass their review. Otherwise some edits are undone, and the run starts again.
+// --edit wraps an ordinary run. It finds the refs and constraints to edit, verifies the packages that they would select, and writes the
+// edits. The run then treats them like the user's own edits, but locks nothing until the editor has reviewed the result. If the review
+// rejects some edits, they are undone, and the run starts again.
 
-// addTagUpgrade reads --upgrade=NAME[:TAG] for a Git repository that is called at a release tag, and reports whether the text is that.
-// The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
+// addTagUpgrade handles --upgrade=NAME[:TAG] if NAME is a Git repository that is called at a release tag, by storing the tag in o.tags.
+// isTag is false for any other text. The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
 func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 	name, tag := text, ""
 	if i := strings.LastIndex(text, ":"); i >= 0 {
@@ -72,13 +73,14 @@ func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 
 var errNamedTwice = errors.New("another --upgrade names the same source")
 
-// quietly returns options for a further reading of the checkout, which must not repeat a notice.
+// quietly returns the options with notices turned off, so that reading the checkout again does not repeat them.
 func (o LockOptions) quietly() LockOptions {
 	o.Lock.Notice = func(string) {}
 	return o
 }
 
-// findEdits reads the checkout as it is locked, and writes nothing.
+// findEdits reads the checkout with its locked versions, and returns an editor with the edits of refs and constraints that the requested
+// upgrade needs. It writes nothing.
 func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, error) {
 	g, err := gatherForLock(ctx, o.quietly(), false)
 	if err != nil {
@@ -96,7 +98,8 @@ func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, 
 	}), g, context.Cause(ctx)
 }
 
-// verifyWanted refuses the edits whose own packages fail, so that those never reach a file.
+// verifyWanted verifies the packages that the editor's edits would select, and has the editor refuse each edit whose package fails, before
+// any file is changed.
 func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error {
 	request := *g.Lock.Request
 	request.Tools = nil
@@ -114,7 +117,8 @@ func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error
 	return err
 }
 
-// lockWithEdits is lockReserved for --edit.
+// lockWithEdits runs the lock target for --edit: it rewrites the refs and constraints that prevent the upgrade, locks, and adds the edits
+// to the report. If nothing could be locked, it undoes the edits. A dry run only reports them.
 func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
 	if o.MirrorJSON == "" {
 		return nil, errors.New("--edit requires mirror_json in tf.download, because it does not edit the requirements in MODULE.bazel")
@@ -140,7 +144,7 @@ func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
 		}
 		editor.ForgetReplaced(result.left)
 		refusals := editor.Refusals()
-		result.left = slices.DeleteFunc(result.left, func(h pin.Hold) bool { // the editor knows better why a promotion leaves these
+		result.left = slices.DeleteFunc(result.left, func(h pin.Hold) bool { // the editor reports these itself
 			isSame := func(r pinedit.Refusal) bool { return r.Source == h.Source && r.Dir == h.Dir }
 			return o.DryRun && editor.Cures(h.Source, h.Dir) || slices.ContainsFunc(refusals, isSame)
 		})
@@ -164,8 +168,9 @@ func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
 	return report, err
 }
 
-// forEdits returns the options for the run that follows the edits. That run would refuse a named version which a constraint still excludes:
-// because the version has failed, which the report says, or because a dry run has not written the edit.
+// forEdits returns the options for the run that follows the edits. It drops --upgrade=SOURCE:VERSION if a constraint still excludes that
+// version, because the run would refuse the flag. That happens if the version has failed, which the report says, or if a dry run has not
+// written the edit.
 func (o LockOptions) forEdits(editor *pinedit.Editor) LockOptions {
 	o.Upgrade.Sources = maps.Clone(o.Upgrade.Sources)
 	maps.DeleteFunc(o.Upgrade.Sources, func(source, version string) bool {
@@ -179,7 +184,8 @@ func (o LockOptions) forEdits(editor *pinedit.Editor) LockOptions {
 
 var errEditsChanged = errors.New("the review has changed the edits")
 
-// tryEdits locks with as many edits as pass their review. The report is nil if nothing is locked.
+// tryEdits writes the editor's edits and locks, and repeats that for as long as the review changes the set of edits. The report is nil if
+// nothing is locked.
 func (o LockOptions) tryEdits(ctx context.Context, editor *pinedit.Editor) (*LockReport, error) {
 	for ; ctx.Err() == nil; o = o.quietly() {
 		if err := editor.Write(o.AfterWrite); err != nil {
@@ -201,7 +207,8 @@ func (o LockOptions) tryEdits(ctx context.Context, editor *pinedit.Editor) (*Loc
 	return nil, context.Cause(ctx)
 }
 
-// trial chooses and verifies like a run, but does not stop for an invalid directory or an unfulfilled request.
+// trial chooses and verifies versions for the edited files, and returns the outcome for the editor to review. Unlike a real run, it does
+// not write them, and does not stop for an invalid directory or an unfulfilled request.
 func (o LockOptions) trial(ctx context.Context) pinedit.Trial {
 	g, err := gatherForLock(ctx, o.quietly(), true)
 	if err != nil {
@@ -224,12 +231,14 @@ func (o LockOptions) trial(ctx context.Context) pinedit.Trial {
 	return trialOf(catalog, final, verified)
 }
 
+// trialOf returns a verified choice as a pinedit.Trial: its plan, and a function that lists the objections to each consumer's new versions.
 func trialOf(catalog *pin.Catalog, final choice, verified *verifier.Report) pinedit.Trial {
 	objections := func(c *pin.Consumer) []pin.Objection { return catalog.Objections(final.plan, verified.Facts, c) }
 	return pinedit.Trial{Plan: final.plan, Objections: objections}
 }
 
-// withRefusals adds to the error of a run why --edit has not prevented it.
+// withRefusals returns err with a line for each place that --edit has refused to edit, and why. It omits the refusals that come from a
+// failure, and releases that an upgrade leaves out on purpose.
 func withRefusals(err error, refusals []pinedit.Refusal) error {
 	var lines []string
 	for _, r := range refusals {
@@ -244,7 +253,7 @@ func withRefusals(err error, refusals []pinedit.Refusal) error {
 	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
 }
 
-// addEdits lists the edits, and what is refused.
+// addEdits adds to the report the edits of --edit, their files, and the edits that were refused. A dry run also gets their diff.
 func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
 	r.PinEdits = editor.Edits()
 	if g.DryRun {
@@ -257,6 +266,8 @@ func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
 	}
 }
 
+// addRefusal lists a refused edit in HeldBack. It also adds a failed row if the edit has failed, a problem if --upgrade names what is
+// refused, or else a warning, unless the release is left out on purpose.
 func (r *LockReport) addRefusal(refusal pinedit.Refusal) {
 	held := HeldBack{
 		Source: module.Shown(refusal.Source), Version: refusal.Version, Dirs: []string{refusal.Dir}, Places: []string{refusal.Place},
@@ -276,8 +287,9 @@ func (r *LockReport) addRefusal(refusal pinedit.Refusal) {
 	r.hold(held)
 }
 
-// AdviseEdit takes the results of Lock. If --edit would cure the error, it returns a hub.Correction in its place. If the flag would take
-// something that a promotion has left, it sets IsEditable.
+// AdviseEdit checks whether --edit would have helped a run of Lock that has returned report and err. If the flag would cure err, it returns
+// a hub.Correction that proposes it; otherwise it returns err. It sets report.IsEditable if the flag could apply an upgrade that was held
+// back.
 func AdviseEdit(ctx context.Context, optional buildfiles.Targets, o LockOptions, report *LockReport, err error) error {
 	o.optional = optional
 	hasPlaces := report != nil && slices.ContainsFunc(report.HeldBack, func(h HeldBack) bool { return len(h.Places) > 0 })

@@ -6,8 +6,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 )
 
-// PrepareLockfile gives Bazel a lockfile to start from: it completes one that was cut off, and merges the other side of a conflict.
-// It selects and verifies nothing, so Lock must follow.
+// PrepareLockfile makes MODULE.bazel.lock usable for Bazel: it repairs a truncated file, and merges in the other side's entries during a
+// conflict. It selects and verifies nothing, so Lock must follow.
 func PrepareLockfile(ctx context.Context, o Options) (warnings []string, err error) {
 	release, err := o.reserve(ctx, "", true)
 	if err != nil {

@@ -24,8 +24,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// ParseUpgrades reads the values of --upgrade, --root and --like. Each upgrade is "all", or a tool, a module or a provider with an
-// optional ":VERSION", or ":COMMIT" for a Git branch. Patterns are relative to the working directory.
+// ParseUpgrades parses the values of --upgrade, --root and --like into o.Upgrade. Each upgrade is "all", or a tool, a module or a provider
+// with an optional ":VERSION", or ":COMMIT" for a Git branch. Patterns are relative to the working directory.
 func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	o.Upgrade.Sources = map[string]string{}
 	top := fsutil.Canonical(filepath.Dir(o.Lock.Lockfile))
@@ -60,8 +60,8 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	return nil
 }
 
-// settlePatterns returns the upgrade with the patterns that were meant, and says how they differ from the typed ones. It fails for a
-// pattern that matches nothing.
+// settlePatterns returns o.Upgrade with each pattern of --root and --like widened to DIR/... if DIR only has root modules below it, and
+// prints a notice for each. It fails if a pattern matches nothing, or if --root would have to be widened under --prune.
 func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upgrade, error) {
 	known := slices.Concat(consumers, r.units.Broken)
 	for dir, isDeployed := range r.units.Deployed { // a unit that requires nothing has no consumer, but may keep a provider for its state
@@ -92,8 +92,8 @@ func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upg
 	return u, o.checkPatterns(u, consumers)
 }
 
-// checkPatterns fails for a pattern that matches nothing. It corrects a list, and a pattern that only matches from the top.
-// It also fails if --upgrade names a module block.
+// checkPatterns fails if a pattern of --root or --like matches no consumer, or if --upgrade names a module block instead of a source. Where
+// it can, it returns a hub.Correction with the flags that were meant, as for a comma-separated list or a pattern that lacks its leading //.
 func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) error {
 	matches := func(pattern string) bool {
 		widened, _ := pin.Widen([]string{bazellabel.AbsolutePattern(pattern, o.dir)}, consumers)
@@ -125,7 +125,8 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 	return err
 }
 
-// flagsForBlock returns what to type in place of --upgrade=NAME, if only module blocks have that name.
+// flagsForBlock returns the flags to type instead of --upgrade=text, if text names a module block and no source, provider or tool. They
+// name the sources of the selected blocks, except Git tags. If there are none and text starts with "module.", it proposes --tree.
 func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.Consumer) (flags []string) {
 	name, _, _ := strings.Cut(text, ":")
 	if source, _ := expandModuleName(text, o.Lock.Request); source != text || isToolOrProvider(name, o.Lock.Request) {
@@ -153,6 +154,8 @@ func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.
 	return distinct(flags)
 }
 
+// addUpgrade parses one value of --upgrade, and adds it to o.Upgrade, or to o.tags for a Git tag under --edit. It fails for an ambiguous
+// name, an excluded release, two versions of one source, or --root with something that all directories share, such as a tool.
 func (o *LockOptions) addUpgrade(text string) error {
 	isScoped := len(o.Upgrade.Roots) > 0
 	if text == "all" {
@@ -249,8 +252,8 @@ func modulesNamed(name string, request *fact.Request) (sources []string) {
 	return distinct(sources)
 }
 
-// unknownModules returns an error message for each module that --upgrade names and nothing calls. Only verifying finds the nested calls
-// of hand-written entries.
+// unknownModules returns an error message for each module that --upgrade names and nothing calls. It searches the verifier's rows, because
+// only verifying finds the nested calls of hand-written entries.
 func (o LockOptions) unknownModules(rows []verifier.Row) (problems []string) {
 	for _, r := range o.named {
 		isCalled := slices.ContainsFunc(rows, func(row verifier.Row) bool { return row.Source == module.Shown(r.Source) })
@@ -264,8 +267,9 @@ func (o LockOptions) unknownModules(rows []verifier.Row) (problems []string) {
 // shortName matches NAME and NAME:VERSION.
 var shortName = lazyregexp.New(`^([\w.-]+)(:[^:/]*)?$`)
 
-// expandModuleName replaces the name of a locked module, such as vpc for acme/vpc/aws, with its source. A tool or a provider keeps its
-// name.
+// expandModuleName replaces a module's short name in NAME[:VERSION] with its source, such as vpc with acme/vpc/aws. It returns text
+// unchanged if that names a tool, a provider or no locked module. It fails if the name is ambiguous, or if the module is called at a Git
+// tag or commit.
 func expandModuleName(text string, request *fact.Request) (string, error) {
 	parts := shortName.FindStringSubmatch(text)
 	if parts == nil || isToolOrProvider(parts[1], request) {
@@ -303,6 +307,7 @@ func expandModuleName(text string, request *fact.Request) (string, error) {
 	return "", errors.New(strings.Join(lines, "\n"))
 }
 
+// isToolOrProvider reports whether name is a tool, or the type of a provider in the manifest, such as "aws".
 func isToolOrProvider(name string, request *fact.Request) bool {
 	if name == string(request.Tool) || name == "opentofu" {
 		return true
@@ -312,8 +317,9 @@ func isToolOrProvider(name string, request *fact.Request) bool {
 	return slices.ContainsFunc(request.Tools, isTool) || slices.ContainsFunc(request.Providers, isProvider)
 }
 
-// providerNamed returns the provider that --upgrade names. A type alone stands for hashicorp/TYPE only if the workspace has that, or no
-// other provider of the type.
+// providerNamed returns the address of the provider that --upgrade names. A bare type, such as "github", means hashicorp/github if the
+// manifest has that provider or none of that type. Otherwise it means the manifest's only provider of that type, and is an error if there
+// are several.
 func providerNamed(name string, request *fact.Request) (provider.Address, error) {
 	implied, err := provider.ParseAddress(name, request.Tool)
 	if err != nil || strings.Contains(name, "/") {
@@ -343,7 +349,8 @@ var otherSpelling = lazyregexp.New(`^([\w./-]+)(?:@|==?)(?:(v?\d[\w.+-]*)|latest
 // commaList matches several sources in one flag, such as aws,random.
 var commaList = lazyregexp.New(`^[\w./-]+(,[\w./-]+)+$`)
 
-// splitUpgrade splits SOURCE:VERSION. The colons of a URL separate nothing.
+// splitUpgrade splits the value of --upgrade into a source and an optional exact version or commit. It does not split at the colons of a
+// URL. It fails, with advice, for a version range, a comma-separated list, or a spelling such as SOURCE@VERSION.
 func splitUpgrade(text string, request *fact.Request) (name, version string, err error) {
 	if parts := otherSpelling.FindStringSubmatch(text); parts != nil {
 		return "", "", fmt.Errorf("write --upgrade=%s:%s for that version, or --upgrade=%[1]s for the newest allowed one",
@@ -367,7 +374,7 @@ func splitUpgrade(text string, request *fact.Request) (name, version string, err
 	return name, v.String(), nil
 }
 
-// checkCommit fails unless SOURCE:COMMIT may name a commit of a branch.
+// checkCommit validates --upgrade=SOURCE:COMMIT. It fails unless the source's ref may be a branch, and commit looks like a commit ID.
 func checkCommit(source module.Source, commit string) error {
 	switch {
 	case !source.MayBeBranch():
@@ -378,8 +385,8 @@ func checkCommit(source module.Source, commit string) error {
 	return nil
 }
 
-// moduleSource returns the source of a remote module that --upgrade names, empty if that is none. Three names with
-// slashes may be those of a provider or a module, if the first can be a host.
+// moduleSource returns the package of the remote module that text names, or "" if text names none. A text such as example.com/acme/widget
+// could also be a provider's address, and then counts as a module only if the manifest has that module.
 func moduleSource(text string, request *fact.Request) string {
 	source, err := module.ParseSource(text, request.Tool)
 	if err != nil {

@@ -26,8 +26,9 @@ import (
 // The loops are separate because each is cheaper than the one around it. Loop 3 completes a plan without reading the checkout again, and
 // loop 2 discards a plan before its packages are downloaded for verification. A view and `sync --check` never enter loop 1.
 
-// settle verifies a choice, and returns the choice to write with its report. That is another one if anything fails, because no consumer
-// may move to a version that is not locked. The report has the failures of all choices.
+// settle verifies a choice. If a version fails or an upgrade must be held back, it chooses again without that version and repeats, because
+// no consumer may get a version that is not locked. It returns the final choice, and a report that also has the failures of the earlier
+// ones.
 func settle(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin.Catalog, c choice) (*verifier.Report, choice, error) {
 	var rows []verifier.Row
 	for {
@@ -63,7 +64,7 @@ func settle(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin
 	}
 }
 
-// templateMode says what becomes of a stack that was read with another remote template than a plan gives it.
+// templateMode says what settlePlan does if a plan gives a Terragrunt stack another remote template than the stack was read with.
 type templateMode int
 
 const (
@@ -71,9 +72,11 @@ const (
 	keepTemplates                       // the stack keeps the units that were read
 )
 
-// settlePlan returns a plan that is worth verifying. It replaces g if it reads the checkout again.
+// settlePlan makes plans until one meets no new obstacle that is known without verification, and returns it. With followTemplates, it also
+// reads the checkout again, and replaces *g, whenever a plan changes the remote templates of a stack.
 func settlePlan(ctx context.Context, g *gathered, catalog *pin.Catalog, mode templateMode) (*pin.Plan, error) {
-	// If --root names only a unit that the new commit lacks, its stack alternates between two commits until the loop ends. This says why.
+	// If --root names only a unit that the new commit lacks, its stack alternates between two commits until the loop ends. unmatched then
+	// explains the failure.
 	var unmatched error
 	for readings := 0; readings < config.MaxRemoteLevels; {
 		plan, err := pin.NewPlan(ctx, g.input, catalog)

@@ -13,7 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// addTrackedLocks says whose checksums count: those of tracked lock files, for the versions that their directories get.
+// addTrackedLocks tells the job which .terraform.lock.hcl files have binding checksums: the files that Git tracks, for the versions that
+// their directories get. It also lists the untracked files, and the versions that a directory uses without an entry in a tracked file.
 func addTrackedLocks(o *verifier.Job, co checkout, plan *pin.Plan) {
 	o.TrackedLocks = map[string]map[string]string{}
 	o.UntrackedLocks = map[string]bool{}
@@ -49,7 +50,8 @@ func addTrackedLocks(o *verifier.Job, co checkout, plan *pin.Plan) {
 	}
 }
 
-// onlyH1Warnings names the lock files that have no zh: hash for a version which is new to their directories. Later runs stay silent.
+// onlyH1Warnings returns one warning that lists the .terraform.lock.hcl files which have only h1: checksums for a provider, so that init
+// may fail on other platforms. Only a writing run warns, and only if the version is new to the directory, so later runs stay silent.
 func onlyH1Warnings(co checkout, plan *pin.Plan, entries []verifier.FileEntry, changes []resolution.Change) []string {
 	if len(entries) == 0 || !co.writes {
 		return nil

@@ -32,8 +32,8 @@ func missingPackages(failures []pin.Failure, platforms []provider.Platform) fact
 	return missing
 }
 
-// mergeRows returns the rows of an earlier choice that have failed or still hold, and then those that a later choice adds. The row of a
-// failed upgrade stands for the version that the directory falls back to, unless that version fails too.
+// mergeRows combines the report rows of two rounds of verification. It keeps the earlier rows that have failed or that recur in later, and
+// appends the new rows of later. If a source has failed earlier, the verified version that its directory falls back to gets no row.
 func mergeRows(earlier, later []verifier.Row) []verifier.Row {
 	has := func(rows []verifier.Row, row verifier.Row) bool {
 		return slices.ContainsFunc(rows, func(r verifier.Row) bool {
@@ -52,7 +52,8 @@ func mergeRows(earlier, later []verifier.Row) []verifier.Row {
 	return rows
 }
 
-// newJob says how to verify and record a choice.
+// newJob returns the verifier's job for a choice: the packages to verify, the selections to record, and the .terraform.lock.hcl files to
+// check or rewrite, with their versions.
 func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	o := verifier.Job{Options: g.Lock}
 	o.Request = c.manifest
@@ -102,7 +103,8 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	return o
 }
 
-// addUnitLocks has the lock files of Terragrunt units written from the plan, and never from their directories alone.
+// addUnitLocks adds to the job each Terragrunt unit's .terraform.lock.hcl that must be rewritten, with the versions from the plan. It
+// removes the other units' files from the job, because a unit's directory alone does not show what the unit requires.
 func addUnitLocks(o *verifier.Job, g gathered, plan *pin.Plan, stale []*pin.Consumer) {
 	o.Units = map[string]pin.UnitLock{}
 	isUnits := map[string]bool{}
@@ -122,7 +124,8 @@ func addUnitLocks(o *verifier.Job, g gathered, plan *pin.Plan, stale []*pin.Cons
 	o.DependencyLocks = append(slices.DeleteFunc(o.DependencyLocks, func(name string) bool { return isUnits[name] }), rewritten...)
 }
 
-// withFailedQueries adds a row for each failure of choosing that no row reports yet.
+// withFailedQueries returns rows with a failed row for each request that has failed while choosing versions, unless a row already reports
+// that failure. If a release is too recent, the message offers the command that selects it anyway.
 func withFailedQueries(rows []verifier.Row, catalog *pin.Catalog, plan *pin.Plan) []verifier.Row {
 	verified := slices.Clone(rows)
 	for _, f := range catalog.FailedQueries {
@@ -156,7 +159,7 @@ func withFailedQueries(rows []verifier.Row, catalog *pin.Catalog, plan *pin.Plan
 	return rows
 }
 
-// staleFiles returns the lockfile and the dependency lock files if they select other versions than a choice.
+// staleFiles returns the names of MODULE.bazel.lock and of the .terraform.lock.hcl files, where they select other versions than the choice.
 func staleFiles(co checkout, c choice) (names []string) {
 	if len(co.record.inUse.Overruled(co.record.storedFacts)) > 0 {
 		names = []string{filepath.Base(co.Lock.Lockfile)}
@@ -172,7 +175,8 @@ func staleFiles(co checkout, c choice) (names []string) {
 	return names
 }
 
-// needsLocking reports whether sync has anything to record.
+// needsLocking reports whether sync must run the verifier, because there are .terraform.lock.hcl files to write, or facts to record or
+// remove.
 func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
 	completesUnit := slices.ContainsFunc(c.plan.Consumers, func(c *pin.Consumer) bool { return c.IsUnit() && c.Lock.IsWritten })
 	switch {
@@ -186,7 +190,8 @@ func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
 	return isUnverified(c, g.facts)
 }
 
-// isUnverified reports whether an entry lacks its facts, or a merge has left facts that no entry needs.
+// isUnverified reports whether a provider of the choice has no verified/ fact, or a merge has left facts about a version that nothing
+// needs.
 func isUnverified(c choice, facts fact.Facts) bool {
 	needed := map[string]bool{}
 	for _, e := range pin.EntriesOf(c.manifest, facts) {

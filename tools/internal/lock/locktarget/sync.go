@@ -23,11 +23,12 @@ import (
 // SyncOptions say what sync does.
 type SyncOptions struct {
 	Options
-	Modules fact.Facts // about remote modules, for a Bazel whose lockfile has none
+	Modules fact.Facts // facts about remote modules, for a Bazel that stores none in MODULE.bazel.lock
 	Check   bool
 }
 
-// Sync brings the generated files up to date, or compares them.
+// Sync chooses and verifies versions, and writes the optional targets' BUILD files and the files that record the versions. With o.Check, it
+// only reports which files would change.
 func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Report, error) {
 	o.optional = optional
 	defer debug.SetGCPercent(debug.SetGCPercent(300)) // parsing HCL produces much garbage and little live data
@@ -105,6 +106,8 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 	return report, nil
 }
 
+// gatherForSync reads the workspace's BUILD files, directories and units, and the files that record their versions. It takes the lock
+// target's requirements from the BUILD file. mirrorJSON is the path of that file, or empty for hand-written requirements.
 func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathered, error) {
 	co, err := open(ctx, o.Options, mirrorJSON, !o.Check)
 	if err != nil {
@@ -147,6 +150,7 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 	return g, err
 }
 
+// lockFilesOf returns the path of the .terraform.lock.hcl in each of paths, or beside it if the path is a file. The result is sorted.
 func lockFilesOf(paths []string) (files []string) {
 	for _, name := range paths {
 		if info, err := os.Stat(name); err == nil && !info.IsDir() {
@@ -157,7 +161,8 @@ func lockFilesOf(paths []string) (files []string) {
 	return distinct(files)
 }
 
-// generate returns the changes of the generated files, and reports them with that of mirror_json.
+// generate returns the changes that sync makes to generated files, such as BUILD files, without writing them. It adds their names to the
+// report, with those of an outdated mirror_json and locked.tfversions files, and in a check their diffs. It also sets Retained and Kept.
 func generate(g gathered, c choice, verified fact.Facts, report *Report) []buildtree.Change {
 	if c.diff != "" {
 		report.Changed = append(report.Changed, g.mirror.name)

@@ -33,10 +33,11 @@ type View struct {
 	Omitted      error // says which selected directories are broken or not locked; nil if there is none
 	Unavailable  error // says why a remote template of a selected stack could not be read; nil if all could
 
-	releases resolution.Resolution // only with listsReleases
+	releases resolution.Resolution // the Terraform release of each directory; only with listsReleases
 }
 
-// ReadView reads the lock and the configuration. It writes nothing, and downloads only the remote templates that no cache has.
+// ReadView returns the locked versions of the selected directories, for --tree, --why and --sbom. It leaves out the directories that are
+// broken or not locked, and says so in Omitted. It writes nothing, and downloads only the remote templates that no cache has.
 func ReadView(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*View, error) {
 	o.optional = optional
 	o.isView = true
@@ -78,16 +79,16 @@ func ReadView(ctx context.Context, optional buildfiles.Targets, o LockOptions) (
 	return view, nil
 }
 
-// fault keeps a consumer out of a view.
+// fault is the reason why a view omits a consumer.
 type fault struct {
 	consumer *pin.Consumer
-	errors   []string // that a plain lock does not repair
-	unlocked string   // without errors: what it requires and the lock lacks
+	errors   []string // errors that running the lock target would not repair
+	unlocked string   // if there are no errors: what the consumer requires and has not locked
 }
 
-// findFaults returns the consumers that are broken or not locked. While one team's module cannot be fetched, the lock stays out of date,
-// but still has the versions of all other directories. outdated is set if no consumer explains why the lock is out of date, unless
-// --root leaves the edited directories out.
+// findFaults returns the consumers that a view must omit, because they are broken or not locked. The others can still be shown: while one
+// team's module cannot be fetched, all other directories have their versions. outdated is an ErrOutOfDate if the locked versions are out of
+// date and no consumer explains that, unless --root leaves the edited directories out.
 func findFaults(g gathered, c choice) (faults []fault, outdated error) {
 	causes := unlocked(g, c)
 	isLocked := lockedPackages(g.facts)
@@ -136,7 +137,8 @@ func isEditedElsewhere(c choice) bool {
 	return len(c.plan.Upgrade.Roots) > 0 && !c.plan.HandWritten && !slices.ContainsFunc(c.outdated, isSelected)
 }
 
-// describeFaults gives precedence to errors in configurations, which locking cannot repair. It returns nil if there is no fault.
+// describeFaults returns one error for all faults, or nil if there are none. If any configuration is invalid, it has only those errors,
+// which locking cannot repair. Otherwise it is an ErrOutOfDate that names the directories.
 func describeFaults(faults []fault) error {
 	var invalid, causes []string
 	for _, f := range faults {
@@ -152,7 +154,8 @@ func describeFaults(faults []fault) error {
 	return nil
 }
 
-// unlocked names the edits since the last lock if it can, or else the files that locking would change.
+// unlocked returns the reasons why the locked versions are out of date, or nil if they are current. It names the requirements that are not
+// locked if it can, and otherwise the files that the lock target would change.
 func unlocked(g gathered, c choice) (causes []string) {
 	for _, consumer := range c.plan.Consumers {
 		switch {

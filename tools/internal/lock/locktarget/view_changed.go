@@ -72,8 +72,9 @@ func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions
 	return result, nil
 }
 
-// patternsOfChanged returns those of --root. One that adds nothing is an error, or else a pipeline with a typo would never plan anything.
-// One that subtracts may outlive its directory.
+// patternsOfChanged returns the patterns of --root for --changed, widened to subdirectories as by pin.Widen. It fails if a pattern matches
+// none of all, or else a pipeline with a typo would never plan anything. A negative pattern may match nothing, so it can outlive its
+// directory.
 func patternsOfChanged(roots []string, all []*pin.Consumer) ([]string, error) {
 	patterns, _ := pin.Widen(roots, all)
 	for _, pattern := range patterns {

@@ -10,20 +10,21 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// Forecast is what the lock target would do for a directory or unit. If locking does not read that directory, it has only what is in use.
+// Forecast is what the lock target would do for a directory or unit. If the lock target does not read that directory, at most InUse and
+// OldestInUse are set.
 type Forecast struct {
 	IsCovered   bool               // locking reads the directory, so its versions file counts
-	Record      *tfversions.Record // that it would write; it lacks the calls for which a server has to be asked
+	Record      *tfversions.Record // the record that it would write, without the calls for which a server has to be asked
 	NeedsTip    []string           // the branches of which the directory would get the tip
 	Installed   tfversions.Blocks  // the versions of registry modules that it would keep, because init has installed them
 	InUse       tfversions.Blocks  // the current blocks of all directories
-	UnclearMove error              // with which it would ask whether the directory is one that is gone
-	Deleted     error              // with which it would refuse to replace a deleted versions file
+	UnclearMove error              // the error that would ask whether a vanished directory has moved here
+	Deleted     error              // the error that would refuse to replace a deleted locked.tfversions
 
 	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }
 
-// WouldRecord returns the Forecast for a directory or unit. It sends no request and writes nothing.
+// WouldRecord predicts which versions the lock target would record for the directory or unit dir. It sends no request and writes nothing.
 func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, dir string) (f Forecast, err error) {
 	o.optional, o.isForecast = optional, true
 	if o.Lock.Request.MirrorJSON == "" {
@@ -66,7 +67,8 @@ func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, di
 	return f, nil
 }
 
-// readLockTarget takes the lock target's attributes from its BUILD file, for a caller that Bazel has not given them to.
+// readLockTarget returns LockOptions with the lock target's requirements and lock_files, which it reads from the BUILD file. It serves
+// callers that Bazel has not started as that target.
 func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
 	target := LockOptions{Options: o, MirrorJSON: filepath.Join(filepath.Dir(o.Lock.Lockfile), o.Lock.Request.MirrorJSON)}
 	co, err := open(ctx, o, target.MirrorJSON, false)

@@ -19,9 +19,9 @@ import (
 // write changes the files, for the lock target and for sync. Each file is replaced whole, in an order that lets the next run repair
 // what a killed one has left:
 //
-//  1. The versions files, which decide the versions.
-//  2. mirror_json gets its lines and its record. If the run ends here, the extension fetches the facts that those lack.
-//  3. The lockfile gets its facts, and then the .terraform.lock.hcl files their versions.
+//  1. The locked.tfversions files, which decide the versions.
+//  2. mirror_json gets its lines and its decisions. If the run ends here, the extension fetches the missing facts.
+//  3. MODULE.bazel.lock gets its facts, and then the .terraform.lock.hcl files their versions.
 //  4. The BUILD files get the new versions, which are locked by then.
 func write(ctx context.Context, g gathered, c choice, verified *verifier.Report, rules []buildtree.Change) (warnings []string, err error) {
 	editsLockfile := slices.ContainsFunc(verified.Edits, func(e verifier.Edit) bool { return e.Path == g.Lock.Lockfile })

@@ -26,7 +26,9 @@ var (
 	ErrDoubtful        = errors.New("the versions cannot be moved to " + tfversions.FileName + " files")
 )
 
-// checkWritable fails if writing a choice would lose versions.
+// checkWritable fails if writing a choice would lose versions: because the former format cannot be converted, a file with versions was
+// deleted, Git ignores a new locked.tfversions, or a .terraform.lock.hcl would overrule an edited block. It does nothing in a check, or
+// without mirror_json.
 func checkWritable(ctx context.Context, g gathered, c choice) error {
 	if !g.writes || g.mirror.path == "" {
 		return nil
@@ -41,7 +43,8 @@ func checkWritable(ctx context.Context, g gathered, c choice) error {
 	return err
 }
 
-// checkConvertible fails if the former format names a directory that cannot be read. Only its code tells which entries it has.
+// checkConvertible fails if a mirror_json in the former format names a directory that is not checked out or cannot be read. Only a
+// directory's code tells which entries belong in its new locked.tfversions.
 func checkConvertible(_ context.Context, g gathered, c choice) error {
 	var absent, invalid, causes []string
 	for dir := range g.input.Now.Converted {
@@ -68,7 +71,8 @@ func checkConvertible(_ context.Context, g gathered, c choice) error {
 	return nil
 }
 
-// checkNotDeleted fails if HEAD has versions that only a deleted file held, and that the run would select anew.
+// checkNotDeleted fails if the user has deleted a file whose versions the run would select anew, although HEAD has them: a mirror_json with
+// hand-written requirements or their versions, or a locked.tfversions whose code remains.
 func checkNotDeleted(ctx context.Context, g gathered, c choice) error {
 	head, _ := git.At(g.dir, "HEAD")
 	if head == nil {
@@ -87,7 +91,8 @@ func checkNotDeleted(ctx context.Context, g gathered, c choice) error {
 	return checkRecordsNotDeleted(ctx, g, c.plan.Consumers)
 }
 
-// checkRecordsNotDeleted is the part of checkNotDeleted that also stops a plan.
+// checkRecordsNotDeleted fails if a consumer's record has been deleted since HEAD, while its code still requires a source in that record,
+// unless --deleted names the directory. WouldRecord calls it too, so that the error also stops a Terraform plan.
 func checkRecordsNotDeleted(ctx context.Context, g gathered, consumers []*pin.Consumer) error {
 	tool, required := g.Lock.Request.Tool, map[string][]string{} // sources, by directory
 	for _, c := range consumers {
@@ -118,13 +123,14 @@ func checkRecordsNotDeleted(ctx context.Context, g gathered, consumers []*pin.Co
 	return nil
 }
 
-// howToRestore is for a file that HEAD has.
+// howToRestore returns advice with the `git restore` command for the file name, which HEAD must have.
 func howToRestore(g gathered, name string) string {
 	head, _ := git.At(g.dir, "HEAD")
 	return "To restore it, run:\n    " + shell.Words("git", "restore", "--source=HEAD", "--staged", "--worktree", ":/"+head.Path(name))
 }
 
-// checkNotIgnored fails if other checkouts would not get a new file. If Git ignores mirror_json too, the workspace is not meant for Git.
+// checkNotIgnored fails if Git ignores a locked.tfversions that the run would create, because other checkouts would lack it. It passes if
+// Git ignores mirror_json too, since the workspace is then not meant for Git.
 func checkNotIgnored(ctx context.Context, g gathered, c choice) error {
 	names := []string{g.mirror.name}
 	for _, edit := range c.edits {
