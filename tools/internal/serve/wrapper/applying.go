@@ -10,8 +10,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// holdFiles keeps other commands from replacing what an apply or a test reads: the unit's source, the modules, and the programs in Bazel's
-// cache or in the store. It comes after this command's own replacements.
+// holdFiles keeps other commands from replacing what an apply, import, refresh or test reads, until release is called: the unit's source,
+// the modules, and Terraform and the providers in Bazel's cache or in the store. For other commands it does nothing. Call it after this
+// command's own replacements.
 func holdFiles(ctx context.Context, c command, dir directory) (release func()) {
 	if !c.line.RunsScripts() {
 		return func() {}

@@ -17,17 +17,19 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// lockOrigin identifies the unit's lock file as it was when the copy was last renewed or initialized.
+// lockOrigin identifies the unit's .terraform.lock.hcl as it was when Terragrunt's copy was last renewed or initialized.
 type lockOrigin struct {
 	SHA256 string `json:"sha256"`
 	Time   int64  `json:"time"` // of its modification, in Unix nanoseconds
 }
 
+// originFile returns the path of the JSON file, beside Terragrunt's copy, that holds the copy's lockOrigin.
 func originFile(place locate.Place) string {
 	return filepath.Join(filepath.Dir(place.Copy), ".tfmirror-"+filepath.Base(place.Copy)+".lock-origin.json")
 }
 
-// checkLockSizes limits the files of a unit that are read whole.
+// checkLockSizes returns an error if the .terraform.lock.hcl of a Terragrunt unit or of its copy, or the originFile, exceeds 32 MiB. These
+// files are read whole. Outside a unit, it checks nothing.
 func checkLockSizes(place locate.Place) error {
 	const limit = 32 << 20
 	for _, file := range []string{filepath.Join(place.Unit, stage.LockFile), filepath.Join(place.Dir, stage.LockFile), originFile(place)} {
@@ -39,10 +41,11 @@ func checkLockSizes(place locate.Place) error {
 	return nil
 }
 
-// renewCopiedLock gives Terragrunt's copy the unit's committed lock file after a pull. Terragrunt does not do that for a unit without a
-// source, or to read a dependency's outputs. The old providers would run, and init would copy the old file back over the committed one.
+// renewCopiedLock replaces the .terraform.lock.hcl in Terragrunt's copy with the unit's committed file, if that has changed, as after a
+// pull. Terragrunt does not do so for a unit without a source, or to read a dependency's outputs. The old providers would run, and init
+// would copy the old file back over the committed one.
 //
-// What the tool has written in the copy stays while the unit's file is unchanged: under copy_terraform_lock_file = false, the two differ.
+// What Terraform has written in the copy stays while the unit's file is unchanged: under copy_terraform_lock_file = false, the two differ.
 func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, error) {
 	if !dir.followsLock || dir.IsOutside || dir.Unit == "" || !tgcache.IsUnitsWorkingDir(dir.Dir) {
 		return dir, nil
@@ -78,7 +81,8 @@ func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, 
 	return dir, nil
 }
 
-// replaceCopiedLock also adds this platform's checksums to a file from another, since Terragrunt runs no init that would.
+// replaceCopiedLock writes text as the .terraform.lock.hcl of Terragrunt's copy, and reads the directory again. Unless the command is init,
+// it also adds this platform's h1: checksums: the text may come from another platform, and Terragrunt runs no init that would add them.
 func replaceCopiedLock(ctx context.Context, c command, dir directory, text []byte) (directory, error) {
 	if err := updateFile(ctx, dir, dir.lock.Path, text); err != nil {
 		return dir, err
@@ -104,8 +108,9 @@ func replaceCopiedLock(ctx context.Context, c command, dir directory, text []byt
 	return dir.withLockRead(c.Tool), err
 }
 
-// lacksPartOf reports whether a directory's lock file lacks a version or a checksum of another. The tool only adds to a lock file, and
-// drops the entries that nothing needs.
+// lacksPartOf reports whether the directory's .terraform.lock.hcl lacks a version or a checksum that the one at file has, or whether file
+// is unreadable. Further checksums are no difference, nor is the missing entry of a provider that the configuration does not require,
+// because Terraform makes these changes itself.
 func lacksPartOf(dir directory, file string, tool provider.Tool) bool {
 	other, err := lockfile.ReadDependencyLock(file, tool)
 	if err != nil {

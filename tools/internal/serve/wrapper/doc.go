@@ -1,5 +1,6 @@
 // Package wrapper is the terraform or tofu that with_mirror puts on PATH. It sees one command in one directory, prepares what
-// the real tool would otherwise download or hash, and gets out of the way. It takes four steps:
+// the real tool would otherwise download or hash, and gets out of the way. In this package, "Terraform" and "the tool"
+// mean either program. The wrapper takes four steps:
 //
 //  1. Locate the checkout, and the directory or unit (package locate). Read its files (directory.go, owner.go).
 //  2. Select a version of the tool (version.go), and of each provider and module call (select.go and package modinstall).
@@ -8,9 +9,10 @@
 //
 // An untracked .terraform.lock.hcl is a cache of the selection, which the wrapper rewrites (cache.go). It writes a committed file only
 // during init and `providers lock`, where the tool would too (lock.go, large.go), and renews Terragrunt's copy of that file
-// (copied_lock.go). docs/contributing/architecture.md#who-writes-terraformlockhcl lists every writer, and what happens without Git.
+// (copied_lock.go). docs/contributing/architecture.md#who-writes-terraformlockhcl lists every writer.
 //
-// A command so runs with the versions that a new checkout of the same files would get. Otherwise it says so, or stops.
+// As a result, a command runs with the versions that a new checkout of the same files would get. Otherwise it warns or fails.
+// A shell is *stale* if the checkout's locked packages have changed since with_mirror set the shell up, as after a pull.
 // Outside a checkout, nothing is refreshed. Apart from that, three rules hold:
 //
 //  1. The real tool can take over at any point. Links, .terraform.lock.hcl, modules.json and plan files are those that it would

@@ -9,8 +9,9 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
-// checkExcluded stops a plan with a release that exclude_versions has gained since the last lock. A saved plan has its versions already,
-// and init, validate and the state commands must work in an emergency.
+// checkExcluded fails a command that plans if the directory uses a release in exclude_versions, which has then been excluded since the lock
+// target last ran. Other commands pass: a saved plan has its versions already, and init, validate and the state commands must work in an
+// emergency.
 func checkExcluded(c command, dir directory) error {
 	if !c.line.Plans() || len(c.ExcludeVersions) == 0 {
 		return nil
@@ -21,7 +22,8 @@ func checkExcluded(c command, dir directory) error {
 	return nil
 }
 
-// usedVersions returns what a directory has once it is refreshed.
+// usedVersions returns the versions that a refreshed directory uses: the providers in .terraform.lock.hcl, except those that the user
+// supplies, the installed modules, and the unit's remote source.
 func usedVersions(c command, dir directory) stage.Used {
 	used := stage.Used{}
 	for _, entry := range dir.lock.Entries {

@@ -14,15 +14,16 @@ import (
 
 // Fetcher gets a package of the mirror when a command needs it.
 type Fetcher interface {
-	// Packages puts providers beside their stamps.
+	// Packages makes sure that each provider package is unpacked beside its stamp file.
 	Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error
-	// Module returns a module with its archive.
+	// Module fetches the archive of m if necessary, and returns m with the archive's path.
 	Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error)
-	// FurtherProgram puts a program at its Path.
+	// FurtherProgram makes sure that a program of Settings.Programs exists at its Path.
 	FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error
 }
 
-// Fetcher returns nil if all of the mirror has been fetched.
+// Fetcher returns what fetches packages when a command needs them: the store, Bazel, or the store backed by Bazel. It returns nil if Bazel
+// has fetched the whole mirror in advance.
 func (s Settings) Fetcher() Fetcher {
 	switch {
 	case s.Store != nil && s.OnDemand != nil:
@@ -35,17 +36,19 @@ func (s Settings) Fetcher() Fetcher {
 	return nil
 }
 
-// fetchTool has the store unpack the tool. An init does not call it, because fetch unpacks the tool in parallel with the providers.
+// fetchTool unpacks Terraform if it comes from the store. An init does not call it, because fetch unpacks Terraform in parallel with the
+// providers.
 func fetchTool(ctx context.Context, c command) error {
 	_, err := fetch(ctx, c, nil)
 	return err
 }
 
-// fetchChosen returns the chosen packages that the mirror has. On demand, it fetches them.
+// fetchChosen fetches the packages of choices if necessary, and returns their unpacked files. It skips a choice that the mirror lacks.
 func fetchChosen(ctx context.Context, c command, choices []choice) ([]unpacked.Package, error) {
 	return fetch(ctx, c, chosenPackages(choices))
 }
 
+// chosenPackages returns the packages of choices, without the choices that the mirror lacks.
 func chosenPackages(choices []choice) (packages []stage.Package) {
 	for _, ch := range choices {
 		if ch.pkg != nil {
@@ -55,6 +58,8 @@ func chosenPackages(choices []choice) (packages []stage.Package) {
 	return packages
 }
 
+// fetch returns the unpacked files of the needed packages, in the same order, and first fetches those that are missing. It fails if a
+// package is damaged. It also links each package into with_mirror's plugin cache, if the command uses that.
 func fetch(ctx context.Context, c command, needed []stage.Package) (packages []unpacked.Package, err error) {
 	if c.Fetcher() != nil {
 		if err := c.Fetcher().Packages(ctx, needed, c.printer()); err != nil {
@@ -77,7 +82,7 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 	return packages, nil
 }
 
-// findUnpacked returns the files of a package, and from a store their checksum.
+// findUnpacked returns the files of a package that has already been fetched. For a package in a store, it also sets the known h1: checksum.
 func (s Settings) findUnpacked(pkg stage.Package) (unpacked.Package, error) {
 	p, err := unpacked.Find(pkg.Stamp, s.Tool)
 	if s.Store != nil {
@@ -86,7 +91,8 @@ func (s Settings) findUnpacked(pkg stage.Package) (unpacked.Package, error) {
 	return p, err
 }
 
-// linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's.
+// linkIntoOwnCache links p into the plugin cache directory cache, if with_mirror has put that directory in place of the user's. It does
+// nothing for any other cache.
 func linkIntoOwnCache(ctx context.Context, cache string, p unpacked.Package) error {
 	if own, err := unpacked.CacheDir(""); err != nil || cache == "" || !fsutil.IsWithin(own, cache) {
 		return nil

@@ -8,19 +8,21 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// IsUrgent reports whether the tool's arguments are a command that must not wait for a build. None of these writes a state.
+// IsUrgent reports whether Terraform's arguments are a command that must not wait for Bazel: -version, or one of IsUrgentCommand. None of
+// these writes a state.
 func IsUrgent(args []string, environ process.Env) bool {
 	line := lineOf(args, environ)
 	return IsUrgentCommand(line.Command) || line.Command == "" && (line.Enabled("version") || line.Enabled("v"))
 }
 
-// IsUrgentCommand is IsUrgent for a tfcli.CommandLine.Command.
+// IsUrgentCommand reports whether name is force-unlock, output, `state list`, `state pull` or version, which must not wait for Bazel.
 func IsUrgentCommand(name string) bool {
 	return slices.Contains([]string{"force-unlock", "output", "state list", "state pull", "version"}, name)
 }
 
-// ForLastResult returns the arguments with which the tool may run under Settings.IsLastResult, if it may. Besides an urgent command, that
-// is what Terragrunt or a hook does to reach the state, as long as it cannot write one.
+// ForLastResult reports whether a Terraform command may run with settings that may be outdated (Settings.IsLastResult), and returns the
+// arguments to use. An urgent command may. So may the init and workspace commands with which Terragrunt or a hook reaches the state, as
+// long as they cannot write one. init gains -input=false.
 func ForLastResult(args []string, environ process.Env) (_ []string, mayRun bool) {
 	c := command{args: args, environ: environ, line: lineOf(args, environ)}
 	switch c.line.Command {
@@ -33,14 +35,16 @@ func ForLastResult(args []string, environ process.Env) (_ []string, mayRun bool)
 	return args, IsUrgent(args, environ)
 }
 
+// lineOf parses Terraform's arguments and TF_CLI_ARGS*, without -chdir. It ignores errors.
 func lineOf(args []string, environ process.Env) tfcli.CommandLine {
 	_, args = cutChdir(args)
 	line, _ := tfcli.Parse(args, environ.Get) // the tool reports an invalid TF_CLI_ARGS
 	return line
 }
 
-// hidingMissing hides providers of .terraform.lock.hcl from an urgent command, which starts none. The tool would refuse to run if one is
-// not installed, or if the last result lacks it, as after a pull of a committed file. Programs that the tool starts inherit the variable.
+// hidingMissing returns the command with each provider of .terraform.lock.hcl hidden that is not installed or not in the mirror, as after a
+// pull of a committed file. Terraform would otherwise refuse to run. It is for an urgent command, which starts no provider. Programs that
+// Terraform starts inherit TF_REATTACH_PROVIDERS.
 func (c command) hidingMissing(dir directory) command {
 	var missing []provider.Address
 	for _, entry := range dir.lock.Entries {

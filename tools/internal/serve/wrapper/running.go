@@ -18,7 +18,8 @@ import (
 // The shim lets no plan or apply begin with a stale mirror. But a pull may change the lock while Terragrunt runs, and a `run --all apply`
 // that stops halfway leaves a deployment incomplete. So the mirror goes on serving each unit for which it has exactly what is locked now.
 
-// staleForUnit returns nil if a stale mirror still serves the unit of a command. Otherwise it says what has changed for that unit.
+// staleForUnit decides whether a stale shell may still run the unit at place. It returns nil if the shell's mirror has everything that the
+// unit locks now, or if Terragrunt only reads outputs. Otherwise it returns stale, with what has changed for the unit if that is known.
 func staleForUnit(c command, place locate.Place, stale error) error {
 	reader := records.In(place.Checkout, c.Mirror, c.Tool)
 	if place.Name == "" || reader.IsFormer() || c.Shell.FindConflict(place.Checkout) != "" {
@@ -53,7 +54,8 @@ func staleForUnit(c command, place locate.Place, stale error) error {
 	return nil
 }
 
-// requiredSources returns the providers and remote modules of a directory, and the source of its unit, as blocks name them.
+// requiredSources returns the sources of a directory's providers and remote modules, and the remote source of its unit, spelled as in
+// locked.tfversions.
 func requiredSources(c command, place locate.Place, cfg configuration) (sources []string) {
 	for a := range cfg.Constraints {
 		sources = append(sources, a.String())

@@ -18,7 +18,7 @@ import (
 // planFile returns the saved plan that the command reads, or "".
 func (c command) planFile() string { return fsutil.Absolute(c.dir, c.line.PlanFile()) }
 
-// appliedPlan is zero unless the command applies a plan that can be read.
+// appliedPlan reads the saved plan of `apply FILE`. The result is zero for any other command, and for a plan that cannot be read.
 func (c command) appliedPlan() planmark.Plan {
 	if c.line.Use() != tfcli.AppliesPlan {
 		return planmark.Plan{}
@@ -26,7 +26,8 @@ func (c command) appliedPlan() planmark.Plan {
 	return planmark.Read(c.planFile())
 }
 
-// runMarking is run for `plan -out`. If there is anything to mark, the wrapper stays the tool's parent, as it does for a fast plan.
+// runMarking runs `plan -out`, and then records in the plan file which packages of the modules and of the unit's source it was made with.
+// If there is anything to record, the wrapper stays Terraform's parent, as it does for a fast plan.
 func runMarking(ctx context.Context, c command, dir directory) (int, error) {
 	source := tgcache.Cache{Tool: c.Tool}.BeginPlan(dir.Copy)
 	modules := dir.locked.BeginPlan(c.environ.Get("TF_DATA_DIR"), dir.config().Configuration)
@@ -51,7 +52,8 @@ func runMarking(ctx context.Context, c command, dir directory) (int, error) {
 	return code, nil
 }
 
-// followPlan gives a directory those locked versions that the plan was made with, if it has others. Another machine may have made it.
+// followPlan switches a directory, before `apply FILE`, to the module and provider versions of the saved plan, where those are also the
+// locked ones. Another machine may have made the plan, while this directory still has the versions of an earlier commit.
 func followPlan(ctx context.Context, c command, dir directory) (directory, error) {
 	result, err := dir.locked.FollowPlan(ctx, forModules(c), c.appliedPlan())
 	report(c, result)
@@ -67,7 +69,8 @@ func followPlan(ctx context.Context, c command, dir directory) (directory, error
 	}))
 }
 
-// checkPlan comes after holdFiles, so that its answer stays true.
+// checkPlan returns an error if `apply FILE` would run with another unit source or other modules than the plan was made with. Call it after
+// holdFiles, so that its answer stays true.
 func checkPlan(c command, dir directory) error {
 	plan := c.appliedPlan()
 	if err := tgcache.CheckPlan(dir.Copy, plan); err != nil {

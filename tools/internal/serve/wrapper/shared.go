@@ -16,12 +16,14 @@ import (
 // sharedVariable names a private directory in which the plans of one command of with_mirror share the providers' schemas.
 const sharedVariable = "TFMIRROR_SHARED"
 
-// WithSharedDir returns the environment of a command that replaces this process, and whose plans share the providers' schemas.
+// WithSharedDir creates a directory for this process, and returns environ with TFMIRROR_SHARED set to it. The command that replaces this
+// process passes it on to all its plans, which share the providers' schemas there.
 func WithSharedDir(environ process.Env) process.Env {
 	return environ.With(sharedVariable, sharedDirOf(os.Getpid()))
 }
 
-// sharedDir returns the directory of a plan. After --env, with_mirror runs no command, so the plans that one process starts share one.
+// sharedDir returns the directory in which a plan shares the providers' schemas with other plans: TFMIRROR_SHARED, or else that of the
+// parent process. The variable is unset after --env, where with_mirror runs no command.
 func sharedDir(environ process.Env) string {
 	if dir := environ.Get(sharedVariable); dir != "" {
 		return dir
@@ -29,8 +31,8 @@ func sharedDir(environ process.Env) string {
 	return sharedDirOf(os.Getppid())
 }
 
-// sharedDirOf creates the directory of a process, and removes those of the processes that have ended. It returns an empty text if
-// that fails, which costs only time.
+// sharedDirOf creates and returns the cache directory for the schemas of the process pid, and removes the directories of processes that
+// have ended. It returns "" if that fails, which costs only time.
 func sharedDirOf(pid int) string {
 	parent, err := unpacked.CacheDir("commands")
 	if err != nil {

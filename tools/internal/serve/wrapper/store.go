@@ -13,8 +13,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
-// WithStore returns settings whose packages and programs come from a store. Unless that is exported, it lies in the user's cache.
-// If neither the store nor the settings have the tool, it comes from PATH, or the error is exec.ErrNotFound.
+// WithStore returns the settings with the paths of all packages and programs pointing into the store from. Unless a bundle has exported
+// that store, it lies in the user's cache. If neither the store nor the settings have Terraform, it comes from PATH, or the error is
+// exec.ErrNotFound.
 func (s Settings) WithStore(from store.Store) (_ Settings, err error) {
 	if from.Exported == nil {
 		if from.Dir, err = onpath.PublicDir("store"); err != nil {
@@ -40,10 +41,11 @@ func (s Settings) WithStore(from store.Store) (_ Settings, err error) {
 	return s, err
 }
 
-// IsToolStored reports whether the wrapper unpacks Program when it needs it.
+// IsToolStored reports whether Terraform itself comes from the store, so that Program may not exist until the wrapper unpacks it.
 func (s Settings) IsToolStored() bool { return s.Store != nil && s.Store.ToolSHA256 != "" }
 
-// findOnPath passes over the wrapper of an open shell, and a short command.
+// findOnPath returns the absolute path of the first program on PATH with this name, or exec.ErrNotFound. It skips the wrappers of
+// with_mirror and the short commands.
 func findOnPath(name string) (string, error) {
 	for _, dir := range filepath.SplitList(onpath.WithoutOurs(os.Getenv("PATH"))) {
 		program, err := exec.LookPath(filepath.Clean(dir) + string(filepath.Separator) + name)

@@ -17,7 +17,7 @@ import (
 )
 
 // with_mirror sets TG_TF_PATH, which wins over a unit's terraform_binary. Terraform in place of OpenTofu would ignore the *.tofu files,
-// and destroy their resources. A team's script may select the account or the workspace.
+// and destroy their resources. And terraform_binary may name a team's script that selects the account or the workspace.
 
 // TerragruntTool is Terragrunt's variable for the program that it runs.
 const TerragruntTool = "TG_TF_PATH"
@@ -31,7 +31,9 @@ const TerragruntConfig = "TFMIRROR_TERRAGRUNT_CONFIG"
 // ErrOtherBinary stops a command for which plain Terragrunt would start another program.
 var ErrOtherBinary = errors.New("the unit's terraform_binary would be overruled")
 
-// checkUnitBinary returns ErrOtherBinary, unless the user has chosen the program, which overrules terraform_binary without us too.
+// checkUnitBinary returns ErrOtherBinary if the Terragrunt unit's terraform_binary names, or may name, another program than the locked
+// Terraform. It only warns if Terragrunt may not have started the command. It returns nil if the user has chosen the program with --tf-path
+// or TG_TF_PATH, which overrule terraform_binary in plain Terragrunt too.
 func checkUnitBinary(c command, place locate.Place) error {
 	if c.environ.Get(TerragruntToolFlag) != "" || !onpath.IsOurs(filepath.Dir(c.environ.Get(TerragruntTool))) {
 		return nil
@@ -103,7 +105,7 @@ func configFileOf(c command, dir string) string {
 	return ""
 }
 
-// ignoresFiles reports whether a directory has configuration that only OpenTofu would load.
+// ignoresFiles reports whether dir has configuration files that OpenTofu would load but tool would not, such as *.tofu files for Terraform.
 func ignoresFiles(tool provider.Tool, dir string) bool {
 	return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
 		return filekind.IsConfiguration(name, provider.OpenTofu) && !filekind.IsConfiguration(name, tool)
