@@ -20,17 +20,19 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// ErrOutdated says that the script has found only the helper of other checksums.
+// ErrOutdated says that the short command's script has found only a helper with other checksums than the installer has recorded.
 var ErrOutdated = errors.New("no repository cache has the tfmirror of this checkout")
 
-// Command is a short command.
+// Command is one run of a short command, such as .rules_tf_mirror/bin/terraform.
 type Command struct {
 	shortcommand.Request
 	Checkout evaluation.Request
 	Stderr   io.Writer
 }
 
-// WithoutBazel fails if only Bazel can answer.
+// WithoutBazel returns the settings for the command without starting Bazel. It derives them from the committed files, and saves them as the
+// last result. If that fails, or the program has yet to be downloaded, it returns the earlier last result if that will do (see
+// useLastResult). An error means that only Bazel can answer.
 func (c Command) WithoutBazel(ctx context.Context) (wrapper.Settings, error) {
 	current, err := c.evaluate()
 	if err == nil && c.outdoesLastResult(current) {
@@ -48,6 +50,8 @@ func (c Command) WithoutBazel(ctx context.Context) (wrapper.Settings, error) {
 	return current, err
 }
 
+// evaluate derives the settings from the committed files. It fails if this helper is outdated, or if programs cannot run from the cache
+// directory.
 func (c Command) evaluate() (wrapper.Settings, error) {
 	switch {
 	case c.Origin == shortcommand.Outdated:
@@ -58,7 +62,8 @@ func (c Command) evaluate() (wrapper.Settings, error) {
 	return evaluation.Settings(c.Checkout)
 }
 
-// CheckCache fails unless the cache of the GitHub actions has every archive, so that no later command needs Bazel.
+// CheckCache returns an error unless the settings can be derived without Bazel, and the repository cache of the GitHub actions has every
+// locked archive. After a success, no later command needs Bazel.
 func (c Command) CheckCache() error {
 	s, err := c.evaluate()
 	if err != nil {
@@ -72,7 +77,8 @@ func (c Command) CheckCache() error {
 	return nil
 }
 
-// outdoesLastResult is false while Bazel has yet to download a program that the last result offers.
+// outdoesLastResult reports whether current should replace the saved last result. It should not while Bazel has yet to download one of
+// current's programs, and the last result can still run a program of that name.
 func (c Command) outdoesLastResult(current wrapper.Settings) bool {
 	for _, p := range append([]stage.Program{{Name: string(current.Tool)}}, current.Programs...) {
 		if !withmirror.IsPresent(current, p.Name) {
@@ -84,8 +90,8 @@ func (c Command) outdoesLastResult(current wrapper.Settings) bool {
 	return true
 }
 
-// FromBazel returns the settings of the target that Bazel has built, with packages from the store, as WithoutBazel has them. They become
-// the last result.
+// FromBazel takes the settings of the target that Bazel has built, saves them as the last result, and returns them. Where possible, it
+// first switches their packages to the store, as WithoutBazel has them.
 func (c Command) FromBazel(s wrapper.Settings) (_ wrapper.Settings, err error) {
 	if caches := evaluation.Caches(c.Checkout); s.OnDemand != nil && len(caches) > 0 && onpath.CanRunPrograms() {
 		if s, err = s.WithStore(store.Store{Archives: caches, Platform: s.OnDemand.Platform, Tool: s.Tool}); err != nil {
@@ -96,7 +102,9 @@ func (c Command) FromBazel(s wrapper.Settings) (_ wrapper.Settings, err error) {
 	return s, nil
 }
 
-// useLastResult returns the last result, if that will do for the command.
+// useLastResult returns the settings that an earlier short command has saved, if this command may run with them although they may be
+// outdated. Completion and fmt always may, and version or help may if the checkout is unchanged or unreadable. An urgent command, such as
+// output, may if Bazel is busy or cannot read a file, and prints a note.
 func (c Command) useLastResult(ctx context.Context) (s wrapper.Settings, isUsed bool) {
 	last, err := c.load()
 	if err != nil || !withmirror.IsPresent(last.Settings, c.Command[0]) {
@@ -137,14 +145,17 @@ func (c Command) useLastResult(ctx context.Context) (s wrapper.Settings, isUsed 
 	return s, true
 }
 
-// NeedsNoWrapper reports whether a command only formats files or reads a state, so that no child has to find the tool on PATH.
+// NeedsNoWrapper reports whether the command is Terraform's fmt or an urgent command such as output, for which no child has to find
+// Terraform on PATH.
 func (c Command) NeedsNoWrapper(s wrapper.Settings) bool {
 	return c.Command[0] == string(s.Tool) && (c.isFormat() || withmirror.IsUrgent(s, c.Command, os.Environ()))
 }
 
+// isCompletion reports whether a shell has started the command for tab completion.
 func (Command) isCompletion() bool { return os.Getenv("COMP_LINE") != "" }
 
-// isFormat accepts the commands that format files. Terragrunt's plain fmt may run init.
+// isFormat reports whether the command only formats files: fmt, or Terragrunt's `hcl fmt` or `hcl format`. Terragrunt's plain fmt does not
+// count, because it may run init.
 func (c Command) isFormat() bool {
 	if args := c.Command[1:]; withmirror.IsTerragrunt(c.Command[0]) {
 		return len(args) > 1 && args[0] == "hcl" && (args[1] == "fmt" || args[1] == "format")
@@ -152,11 +163,13 @@ func (c Command) isFormat() bool {
 	return c.subcommand() == "fmt"
 }
 
-// isQuick accepts the other commands that editors and prompts run all the time. They read no provider, module or state.
+// isQuick reports whether the command asks only for the version or for help, as editors and prompts do all the time. It reads no provider,
+// module or state.
 func (c Command) isQuick() bool {
 	return slices.Contains([]string{"version", "-v", "-version", "--version", "-help", "--help"}, c.subcommand())
 }
 
+// subcommand returns the program's first argument other than -chdir=DIR, or "".
 func (c Command) subcommand() string {
 	return xslices.Find(c.Command[1:], func(arg string) bool { return !strings.HasPrefix(arg, "-chdir=") })
 }

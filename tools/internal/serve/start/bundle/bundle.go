@@ -52,7 +52,8 @@ type manifest struct {
 	Unpacked store.Exported `json:"unpacked,omitempty"`
 }
 
-// storeIn returns the store of a bundle in a directory. Unless that is unpacked, its Dir is still to be chosen.
+// storeIn returns the store for the bundle in dir, which finds its archives in archives. Unless the bundle is unpacked, Settings.WithStore
+// later replaces the store's Dir with a directory in the user's cache.
 func (m manifest) storeIn(dir string, archives store.Archives) store.Store {
 	return store.Store{
 		Dir: filepath.Join(dir, unpackedName), Exported: m.Unpacked, Archives: archives,
@@ -67,12 +68,13 @@ type Bundle struct {
 	store    store.Store
 }
 
-// Running returns the directory of this binary, if it has the name that it gets in a bundle.
+// Running returns the directory of this binary, and whether the binary is named with_mirror, which means that it runs from a bundle.
 func Running() (dir string, isBundle bool) {
 	helper, err := onpath.Helper()
 	return filepath.Dir(helper), err == nil && isProgram(filepath.Base(helper))
 }
 
+// isProgram reports whether name is the helper's file name in a bundle: with_mirror or with_mirror.exe.
 func isProgram(name string) bool { return strings.TrimSuffix(name, ".exe") == programName }
 
 // Open reads the bundle in an absolute directory. The repository cache is optional, and need not exist.
@@ -91,7 +93,7 @@ func Open(dir, repositoryCache string) (Bundle, error) {
 	return Bundle{m.Settings, m.Sizes, m.storeIn(dir, archives)}, nil
 }
 
-// absolute expands ~/ as Bazel does. A shell leaves it in --repository_cache=~/downloads.
+// absolute makes path absolute, and expands a leading ~/ as Bazel does. A shell does not expand it in --repository_cache=~/downloads.
 func absolute(path string) (string, error) {
 	if below, isInHome := strings.CutPrefix(path, "~/"); isInHome {
 		home, err := os.UserHomeDir()
@@ -100,6 +102,7 @@ func absolute(path string) (string, error) {
 	return filepath.Abs(path)
 }
 
+// readManifest reads bundle.json in dir. It fails for another format, and for packages that cannot run on this machine.
 func readManifest(dir string) (m manifest, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, manifestName))
 	if err != nil {
@@ -114,6 +117,8 @@ func readManifest(dir string) (m manifest, err error) {
 	return m, checkPlatform(m.Platform)
 }
 
+// checkPlatform returns ErrPlatform unless packages for platform, such as linux_amd64, run on this machine. Apple silicon also runs
+// darwin_amd64.
 func checkPlatform(platform string) error {
 	const own = runtime.GOOS + "_" + runtime.GOARCH
 	if isRosetta := own == "darwin_arm64" && platform == "darwin_amd64"; platform != own && !isRosetta {
@@ -128,7 +133,7 @@ func (b Bundle) CheckArchives(ctx context.Context) error {
 	return b.store.CheckArchives(ctx, b.settings.Mirror, b.sizes, b.settings.Programs...)
 }
 
-// Settings returns those of the wrapper, for the checkout at or above a directory.
+// Settings returns the wrapper's settings for running the bundle in the checkout at or above dir, with packages from the bundle's store.
 func (b Bundle) Settings(dir string) (s wrapper.Settings, err error) {
 	s = b.settings
 	if s.Workspace, err = b.findCheckout(dir); err != nil {
@@ -142,7 +147,8 @@ func (b Bundle) Settings(dir string) (s wrapper.Settings, err error) {
 	return s, err
 }
 
-// findCheckout needs the files of the lock, without which nothing could tell that the bundle is outdated.
+// findCheckout returns the checkout at or above dir. It returns ErrNoLock if there is none, or if the checkout lacks a MODULE.bazel.lock or
+// mirror_json that the export had. Without those files, nothing could tell that the bundle is outdated.
 func (b Bundle) findCheckout(dir string) (string, error) {
 	checkout := locate.Find(fsutil.RealPath(dir), "", dir).Checkout
 	if checkout == "" {
@@ -160,5 +166,5 @@ func (b Bundle) findCheckout(dir string) (string, error) {
 // HubName returns hub_name of the workspace that exported the bundle.
 func (b Bundle) HubName() string { return b.settings.HubName }
 
-// LockTarget returns lock_target of that workspace.
+// LockTarget returns lock_target of the workspace that exported the bundle.
 func (b Bundle) LockTarget() string { return b.settings.LockTarget }

@@ -31,7 +31,8 @@ type Target struct {
 	PackageStamps []string // also those of Settings.Programs
 }
 
-// Warnings say what the bundle lacks.
+// Warnings returns a warning for each thing that the bundle will lack: Terraform under tf.local, and unavailable providers, programs and
+// modules.
 func (t Target) Warnings() (warnings []string) {
 	if t.ToolStamp == "" {
 		warnings = append(warnings, fmt.Sprintf("MODULE.bazel has tf.local, so the bundle runs the %s on PATH", t.Settings.Tool))
@@ -66,8 +67,9 @@ const (
 	Unpacked             // their files
 )
 
-// Export writes a bundle. It appears whole or not at all, and replaces only an empty directory or an earlier bundle.
-// waiting is called if another process has locked the parent of dir.
+// Export writes a bundle of t to dir. The bundle appears whole or not at all, and replaces only an empty directory or an earlier bundle.
+// Export returns ErrNotLocked if MODULE.bazel.lock lacks one of the packages. It calls waiting if another process has locked the parent of
+// dir.
 func Export(ctx context.Context, t Target, dir string, form Form, waiting func(parent string)) error {
 	if err := checkPlatform(t.Platform); err != nil {
 		return fmt.Errorf("%w.\nExport it on such a machine or in such a container", err)
@@ -96,11 +98,13 @@ func Export(ctx context.Context, t Target, dir string, form Form, waiting func(p
 	return replace(ctx, dir, waiting, func(scratch string) error { return write(ctx, scratch, m, archives, form) })
 }
 
+// notLocked wraps cause in ErrNotLocked, with the advice to run the lock target and export again.
 func notLocked(cause error) error {
 	return fmt.Errorf("%w: %w.\nWith Bazel 8.6 or later, run: %s\nThen export the bundle again",
 		ErrNotLocked, cause, hub.LockCommand())
 }
 
+// readFacts returns the extension's facts in the workspace's MODULE.bazel.lock.
 func readFacts(s wrapper.Settings) (fact.Facts, error) {
 	id, err := lockfile.ParseID(s.Shell.Extension)
 	if err != nil {
@@ -113,7 +117,8 @@ func readFacts(s wrapper.Settings) (fact.Facts, error) {
 	return file.Facts(id)
 }
 
-// archives returns the path of each archive by its SHA-256.
+// archives returns the path of the archive of each module, provider and program, by its SHA-256, and the SHA-256 of Terraform's archive,
+// which is empty under tf.local. It fails for a damaged stamp.
 func (t Target) archives() (paths map[string]string, toolSHA256 string, _ error) {
 	paths = map[string]string{}
 	for _, m := range t.Settings.Mirror.Modules {
@@ -136,7 +141,8 @@ func (t Target) archives() (paths map[string]string, toolSHA256 string, _ error)
 	return paths, toolSHA256, nil
 }
 
-// sizesOf omits an archive that the output base has lost. The export fails later, when it copies that archive.
+// sizesOf returns the size of each archive, by SHA-256. It omits an archive that the output base has lost; the export fails later, when it
+// copies that archive.
 func sizesOf(archives map[string]string) map[string]int64 {
 	sizes := map[string]int64{}
 	for sum, path := range archives {
@@ -147,14 +153,15 @@ func sizesOf(archives map[string]string) map[string]int64 {
 	return sizes
 }
 
-// checksumIn returns the SHA-256 in a stamp or in a package's fact, or an empty text.
+// checksumIn returns the member sha256 of a JSON object, such as a stamp or a package's fact, or "".
 func checksumIn(text []byte) string {
 	var value struct{ SHA256 string }
 	_ = json.Unmarshal(text, &value)
 	return value.SHA256
 }
 
-// programsAsLocked is asLocked for further programs.
+// programsAsLocked returns programs without this machine's paths and error messages, for bundle.json. It fails if the facts lack the
+// archive of an available program.
 func programsAsLocked(programs []stage.Program, facts fact.Facts) ([]stage.Program, error) {
 	programs = slices.Clone(programs)
 	for i, p := range programs {
@@ -168,12 +175,15 @@ func programsAsLocked(programs []stage.Program, facts fact.Facts) ([]stage.Progr
 	return programs, nil
 }
 
+// unresolved returns the message with which a bundle refuses a package that was unavailable at its export.
 func unresolved(source, version string) string {
 	return strings.TrimSpace(source+" "+version) + " was unavailable when the bundle was exported. " +
 		"For the cause, run `" + hub.LockCommand() + "`. Then export again"
 }
 
-// asLocked returns a mirror that depends only on the lock, and fails if the facts lack one of its packages.
+// asLocked returns mirror as bundle.json stores it: each module is described by its fact and has no archive path, and this machine's error
+// messages are gone. So the result depends only on MODULE.bazel.lock. It fails if the facts lack a provider or module of the mirror, or
+// have another checksum for it.
 func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mirror, error) {
 	for _, p := range mirror.Packages {
 		if checksumIn(facts[fact.PackageKeyOf(p.Source, p.Version, platform)]) != p.SHA256 {
@@ -199,7 +209,8 @@ func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mir
 	return withoutLocalErrors(mirror, platform, facts), nil
 }
 
-// withoutLocalErrors keeps only the reasons that follow from the facts. A failed request may name a proxy, or a file of this machine.
+// withoutLocalErrors returns mirror with a general message in place of each reason for a refusal that does not follow from the facts. The
+// text of a failed request may name a proxy, or a file of this machine.
 func withoutLocalErrors(mirror stage.Mirror, platform string, facts fact.Facts) stage.Mirror {
 	mirror.Refused = slices.Clone(mirror.Refused)
 	for i, r := range mirror.Refused {

@@ -20,7 +20,8 @@ var ErrOccupied = errors.New("a bundle replaces only an empty directory or an ea
 
 const refetchAdvice = "To fetch it again, run: bazel clean --expunge\nThen export the bundle again"
 
-// write fills a new directory. archives has paths by SHA-256.
+// write fills the new directory dir with a bundle: the helper, the archives or their unpacked files, and bundle.json. archives has their
+// paths by SHA-256.
 func write(ctx context.Context, dir string, m manifest, archives map[string]string, form Form) error {
 	helper, err := onpath.Helper()
 	if err != nil {
@@ -56,6 +57,7 @@ func write(ctx context.Context, dir string, m manifest, archives map[string]stri
 	return openDirectories(dir)
 }
 
+// copyArchives copies each archive into dir, in the layout of a repository cache, and verifies it against the SHA-256 that is its key.
 func copyArchives(ctx context.Context, dir string, archives map[string]string) error {
 	for sum, archive := range archives {
 		if err := store.CopyVerified(ctx, archive, store.ArchivePath(dir, sum), sum); err != nil {
@@ -65,7 +67,8 @@ func copyArchives(ctx context.Context, dir string, archives map[string]string) e
 	return nil
 }
 
-// openDirectories lets every user read a tree, whatever the umask is, and its owner delete it.
+// openDirectories gives top and all directories below it the mode 0755. Every user can then read the tree, whatever the umask is, and its
+// owner can delete it.
 func openDirectories(top string) error {
 	return filepath.WalkDir(top, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
@@ -75,7 +78,9 @@ func openDirectories(top string) error {
 	})
 }
 
-// replace has fill make a directory beside dir, and renames it. The names are fixed, so the next export removes what a killed one has left.
+// replace calls fill to build a scratch directory beside dir, and then renames that to dir. It returns ErrOccupied unless dir is missing,
+// empty or a bundle. It locks dir's parent, and calls waiting if it has to wait for that. The scratch names are fixed, so the next export
+// removes what a killed one has left.
 func replace(ctx context.Context, dir string, waiting func(parent string), fill func(scratch string) error) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -113,6 +118,7 @@ func replace(ctx context.Context, dir string, waiting func(parent string), fill 
 	return nil
 }
 
+// removeAll deletes dirs with their contents, even if they are read-only.
 func removeAll(dirs ...string) error {
 	for _, dir := range dirs {
 		_ = openDirectories(dir) // an earlier bundle may have been made read-only
@@ -123,7 +129,8 @@ func removeAll(dirs ...string) error {
 	return nil
 }
 
-// checkReplaceable accepts a bundle of any format, also a damaged one. A repository cache has archives too, but no helper.
+// checkReplaceable returns an error unless dir is missing, empty, or has only the files of a bundle, which may be damaged or of any format.
+// It needs both the helper and some data, because a repository cache has archives too.
 func checkReplaceable(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -15,7 +15,8 @@ import (
 // maxExtensionSteps is about a hundred times what a thousand locked versions take.
 const maxExtensionSteps = 500_000_000
 
-// interpreter runs our .bzl files. It has only what the extension uses of Bazel while all facts are there.
+// interpreter runs the .bzl files of rules_tf_mirror. It offers only the part of Bazel's API that the extension uses while no fact is
+// missing.
 type interpreter struct {
 	rules        rulesarchive.Files
 	thread       *starlark.Thread
@@ -25,6 +26,8 @@ type interpreter struct {
 	printed      []string
 }
 
+// newInterpreter returns an interpreter for the .bzl files in rules. Its repository rules only record their attributes, and print only
+// collects the text.
 func newInterpreter(rules rulesarchive.Files) *interpreter {
 	i := &interpreter{rules: rules, loaded: map[string]starlark.StringDict{}, repositories: map[string]starlark.StringDict{}}
 	i.thread = &starlark.Thread{
@@ -61,7 +64,8 @@ func newInterpreter(rules rulesarchive.Files) *interpreter {
 	return i
 }
 
-// load returns the globals of a file, whose label is written in a package.
+// load returns the globals of the .bzl file with the label name, and runs the file on first use. A label that starts with a colon is
+// relative to the package pkg.
 func (i *interpreter) load(name, pkg string) (_ starlark.StringDict, err error) {
 	if name == "@bazel_tools//tools/build_defs/repo:utils.bzl" { // only downloads need it
 		return starlark.StringDict{"get_auth": starlark.None}, nil
@@ -77,7 +81,7 @@ func (i *interpreter) load(name, pkg string) (_ starlark.StringDict, err error) 
 	return i.loaded[file], err
 }
 
-// global returns a value of a file.
+// global loads the .bzl file with the label file, and returns its global name. It fails if there is none.
 func (i *interpreter) global(file, name string) (starlark.Value, error) {
 	globals, err := i.load(file, "")
 	if err == nil && !globals.Has(name) {
@@ -86,7 +90,8 @@ func (i *interpreter) global(file, name string) (starlark.Value, error) {
 	return globals[name], err
 }
 
-// canonicalLabel is Label in our module. The extension only prints and compares a label of another repository.
+// canonicalLabel implements Label for the .bzl files of rules_tf_mirror: it prefixes a label that starts with // with that module's
+// canonical name. Any other label stays as it is, since the extension only prints and compares it.
 func canonicalLabel(text starlark.Value) (starlark.Value, error) {
 	if strings.HasPrefix(textOf(text), "//") {
 		return label("@@" + canonicalName + textOf(text)), nil
@@ -94,7 +99,7 @@ func canonicalLabel(text starlark.Value) (starlark.Value, error) {
 	return label(textOf(text)), nil
 }
 
-// javaHash is the hash of a string that has one character for each byte, as all strings in Bazel have.
+// javaHash implements Bazel's hash, which is Java's String.hashCode. It treats each byte as one character, as all strings in Bazel do.
 func javaHash(text starlark.Value) (starlark.Value, error) {
 	var hash int32
 	for _, c := range []byte(textOf(text)) {

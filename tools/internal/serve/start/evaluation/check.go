@@ -32,7 +32,9 @@ type LockCommand struct {
 	Manifest []byte
 }
 
-// ForLockTarget returns how to do a run without Bazel. That needs a lock target without attributes, in the top-level package.
+// ForLockTarget returns the arguments and the manifest with which the lock target would start the helper, so that a run that writes no file
+// needs no Bazel. An error means that Bazel has to run the target, as when it has attributes besides its name, or is not in the top-level
+// package.
 func ForLockTarget(ctx context.Context, r Request, run LockRun) (LockCommand, error) {
 	lock := filepath.Join(r.Workspace, lockfileName)
 	if lockfile.MayHaveBeenDeleted(lock) {
@@ -67,7 +69,7 @@ func ForLockTarget(ctx context.Context, r Request, run LockRun) (LockCommand, er
 	return LockCommand{args, e.Manifest}, nil
 }
 
-// checkLockTarget fails unless a BUILD file declares a target with our own macro, and gives it only a name.
+// checkLockTarget returns an error unless buildFile declares target with rules_tf_mirror's own tf_providers_lock, and gives it only a name.
 func (c checkout) checkLockTarget(buildFile, target string) error {
 	text, err := c.files.read(buildFile)
 	if err != nil {
@@ -98,10 +100,11 @@ func (c checkout) checkLockTarget(buildFile, target string) error {
 	return nil
 }
 
-// checkHistory fails if Bazel might refuse a change that the check would otherwise accept.
+// checkHistory returns an error if a check has to run in Bazel, because Bazel might refuse a change that the check would otherwise accept.
+// That is so if facts were added since HEAD without another change, or if a fact of another Bazel module may have been deleted since base.
 //
-// The files that declare the target, the packages and the choice of Bazel must equal the base's, because only Bazel reports all that may be
-// wrong with them. The lock file may differ, since Bazel would run the check with --lockfile_mode=off.
+// The files that declare the target, the packages and the choice of Bazel must also equal the base's, because only Bazel reports all that
+// may be wrong with them. MODULE.bazel.lock may differ, since Bazel would run the check with --lockfile_mode=off.
 func (e evaluated) checkHistory(ctx context.Context, base, buildFile string) error {
 	if head, err := e.at(ctx, "HEAD"); err == nil && e.hasOnlyGainedFacts(head, buildFile) { // there may be no commit
 		return unsupported("%s has uncommitted entries, which a build may have added", lockfileName)
@@ -128,8 +131,8 @@ func (e evaluated) checkHistory(ctx context.Context, base, buildFile string) err
 	return nil
 }
 
-// checkModes fails if one of some files, or the file that it links to, has gained or lost its executable bit, or if such a link has
-// changed. Bazelisk runs tools/bazel only if it is executable.
+// checkModes returns an error if a file in paths, or the file that it links to, has gained or lost its executable bit since base, or if
+// such a link has changed. The mode matters because Bazelisk runs tools/bazel only if it is executable.
 func (c checkout) checkModes(ctx context.Context, base *git.Revision, paths []string) error {
 	var pathspecs []string
 	for _, file := range paths {
@@ -166,8 +169,9 @@ func (e evaluated) hasOnlyGainedFacts(commit checkout, buildFile string) bool {
 	return false
 }
 
-// keepsFactsOfOtherModules is false if a change may have deleted a fact that only another Bazel module needs. No trace of that module's tag
-// would be left, and a later build would select and trust the package anew. An upgrade also deletes facts, but those of our own packages.
+// keepsFactsOfOtherModules reports whether the checkout is sure to have every fact of base that only another Bazel module needs. If a
+// change deleted such a fact, no trace of that module's tag would be left, and a later build would select and trust the package anew.
+// Deleting the facts of the root module's own packages is fine, as an upgrade does.
 func (e evaluated) keepsFactsOfOtherModules(base checkout) bool {
 	before, err := base.readFacts()
 	if err != nil {
@@ -189,7 +193,8 @@ func (e evaluated) keepsFactsOfOtherModules(base checkout) bool {
 	return err == nil
 }
 
-// at returns the checkout with a revision's text of each file that has been read, and of some more. A missing file is empty.
+// at returns the checkout as it is in a Git revision, with that revision's text of each file that has been read, and of the files in more.
+// A file that the revision lacks is empty, and false in exists.
 func (c checkout) at(ctx context.Context, revision string, more ...string) (checkout, error) {
 	commit, err := git.At(c.Workspace, revision)
 	if commit == nil || err != nil || commit.Resolve(ctx) != nil {
@@ -212,7 +217,8 @@ func (c checkout) at(ctx context.Context, revision string, more ...string) (chec
 	return c, err
 }
 
-// differs compares a file with that of a result of at. Git may have converted its line endings. A file outside the workspace is the same.
+// differs reports whether file differs in text or existence between c and other, a result of at. It ignores line endings, which Git may
+// have converted. A file outside the workspace never differs.
 func (c checkout) differs(other checkout, file string) bool {
 	text, err := c.files.read(file)
 	return (err == nil) != other.exists[file] ||

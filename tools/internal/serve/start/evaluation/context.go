@@ -25,6 +25,7 @@ type moduleContext struct {
 	written map[string]string // by path, below outputBase
 }
 
+// value returns the Starlark module_ctx whose member modules has the given modules.
 func (c *moduleContext) value(modules ...starlark.Value) starlark.Value {
 	return contextValue{newStruct(starlark.StringDict{
 		"execute":            unary(c.execute),
@@ -41,7 +42,8 @@ func (c *moduleContext) value(modules ...starlark.Value) starlark.Value {
 	})}
 }
 
-// contextValue words the usual reason why the extension uses a member that only Bazel has.
+// contextValue is the struct behind module_ctx. For a member that only Bazel has, it returns errUnlocked, which is the usual reason why the
+// extension asks for one.
 type contextValue struct{ *starlarkstruct.Struct }
 
 func (v contextValue) Attr(name string) (starlark.Value, error) {
@@ -54,6 +56,8 @@ func (v contextValue) Attr(name string) (starlark.Value, error) {
 
 var errUnlocked = unsupported("it has to resolve a requirement that %s lacks", lockfileName)
 
+// path implements module_ctx.path for a path, a label or a string. A relative string is resolved in the extension's in-memory working
+// directory.
 func (c *moduleContext) path(arg starlark.Value) (filePath, error) {
 	switch arg := arg.(type) {
 	case filePath:
@@ -71,6 +75,7 @@ func (c *moduleContext) path(arg starlark.Value) (filePath, error) {
 	return filePath{c, path.Join(workDir, textOf(arg))}, nil
 }
 
+// watch implements module_ctx.watch: it records that the result depends on a file.
 func (c *moduleContext) watch(arg starlark.Value) (starlark.Value, error) {
 	p, err := c.path(arg)
 	if err == nil {
@@ -79,6 +84,7 @@ func (c *moduleContext) watch(arg starlark.Value) (starlark.Value, error) {
 	return starlark.None, err
 }
 
+// read implements module_ctx.read. It returns a file that the extension has written to memory, or else a file of the checkout.
 func (c *moduleContext) read(arg starlark.Value) (starlark.Value, error) {
 	p, err := c.path(arg)
 	if err != nil {
@@ -91,6 +97,7 @@ func (c *moduleContext) read(arg starlark.Value) (starlark.Value, error) {
 	return starlark.String(text), err
 }
 
+// write implements module_ctx.file, and keeps the file in memory.
 func (c *moduleContext) write(args starlark.Tuple, _ starlark.StringDict) error {
 	if len(args) != 2 {
 		return unsupported("the extension has to write a file")
@@ -99,7 +106,8 @@ func (c *moduleContext) write(args starlark.Tuple, _ starlark.StringDict) error 
 	return nil
 }
 
-// execute accepts what `parse` in tf/private/run_helper.bzl runs.
+// execute implements module_ctx.execute for a single command: `tfmirror parse`, as tf/private/run_helper.bzl runs it. It answers in this
+// process, through the in-memory request.json and response.json. Any other command returns errUnlocked.
 func (c *moduleContext) execute(arg starlark.Value) (starlark.Value, error) {
 	var line []string
 	if list, ok := arg.(*starlark.List); ok {
@@ -128,6 +136,7 @@ func (filePath) Truth() starlark.Bool  { return true }
 func (filePath) Hash() (uint32, error) { return 0, unsupported("a path is used as a key") }
 func (filePath) AttrNames() []string   { return []string{"dirname", "exists", "get_child", "is_dir"} }
 
+// Attr returns the path's member dirname, get_child, exists or is_dir. Nothing exists below the in-memory outputBase.
 func (p filePath) Attr(name string) (starlark.Value, error) {
 	switch name {
 	case "dirname":
@@ -137,7 +146,7 @@ func (p filePath) Attr(name string) (starlark.Value, error) {
 			return filePath{p.context, path.Join(p.name, textOf(child))}, nil
 		}), nil
 	case "exists", "is_dir":
-		if strings.HasPrefix(p.name, outputBase) { // it has neither a note of Bazel's nor a reason why the helper is missing
+		if strings.HasPrefix(p.name, outputBase) { // so the extension finds no note of Bazel's, and no file that says why the helper is missing
 			return starlark.False, nil
 		}
 		info, err := p.context.files.stat(p.name)

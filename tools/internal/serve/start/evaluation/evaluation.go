@@ -54,7 +54,7 @@ type Request struct {
 	Warn func(text string) `json:"-"`
 }
 
-// result is what is remembered.
+// result is what Settings caches between commands, until a file that was read changes.
 type result struct {
 	Settings  wrapper.Settings
 	LocalTool string // of tf.local, as the manifest has it
@@ -63,7 +63,8 @@ type result struct {
 	OwnArchives     []string // see checkout.ownArchives
 }
 
-// Settings returns what `:with_mirror_on_demand` would give the wrapper, except that the packages come from the store.
+// Settings returns what `:with_mirror_on_demand` would give the wrapper, without starting Bazel, except that the packages come from the
+// store. The result is cached until a file that was read changes. An error means that Bazel has to decide.
 func Settings(r Request) (wrapper.Settings, error) {
 	if lockfile.MayHaveBeenDeleted(filepath.Join(r.Workspace, lockfileName)) {
 		return wrapper.Settings{}, errDeleted
@@ -105,6 +106,8 @@ type evaluated struct {
 	rules rulesarchive.Files
 }
 
+// evaluate runs MODULE.bazel, reads the rc files, and runs the extension from the verified archive of rules_tf_mirror. It calls watch for
+// each file that the result depends on. After a success, it marks the locked archives as used.
 func evaluate(r Request, watch func(file string)) (evaluated, error) {
 	c, err := readCheckout(r, watch)
 	if err != nil {
@@ -122,18 +125,20 @@ func evaluate(r Request, watch func(file string)) (evaluated, error) {
 	return e, err
 }
 
+// store returns the store that unpacks this checkout's packages from its repository caches.
 func (e evaluated) store() *store.Store {
 	return &store.Store{Archives: e.options.caches, Platform: e.options.platform, Tool: e.Settings.Tool, ToolSHA256: e.Tool.SHA256}
 }
 
-// touchArchives does what Bazel would for the files that it takes from a cache, because jobs prune their caches by age. It covers every
-// locked package, since the next job may plan another directory.
+// touchArchives updates the modification times of the locked archives and of ownArchives in the repository caches, as Bazel does for the
+// files that it uses, because jobs prune their caches by age. It covers every locked package, since the next job may plan another
+// directory.
 func touchArchives(in *store.Store, s wrapper.Settings, ownArchives []string) {
 	in.TouchArchives(s.Mirror, s.Programs)
 	in.Archives.Touch(ownArchives...)
 }
 
-// ownArchives returns the checksums of our rules and of the helper.
+// ownArchives returns the SHA-256 checksums of the archive of rules_tf_mirror and of this platform's helper, as MODULE.bazel has them.
 func (c checkout) ownArchives() []string {
 	checksums := []string{hex.EncodeToString(c.rulesChecksum())}
 	for _, t := range c.module.tags["tfmirror"] {
@@ -142,6 +147,8 @@ func (c checkout) ownArchives() []string {
 	return checksums
 }
 
+// result completes the extension's settings with the workspace, the rc files' options, the store and the record of the locked files. It
+// fails if a file has changed since it was read.
 func (e evaluated) result() (result, error) {
 	s := e.Settings
 	s.Workspace, s.FastPlans = e.Workspace, e.options.fastPlans
@@ -163,18 +170,18 @@ func (e evaluated) result() (result, error) {
 	return r, err
 }
 
-// checkout is what precedes the extension.
+// checkout is what is read before the extension runs: MODULE.bazel and the rc files.
 type checkout struct {
 	Request
 	files   *files
 	module  moduleFile
 	options options
 
-	commit *git.Revision   // only in a result of at
+	commit *git.Revision   // the commit whose files these are; set only by the method at
 	exists map[string]bool // the files that this commit has, by path
 }
 
-// readCheckout reads all of its files, even after an error.
+// readCheckout runs MODULE.bazel and reads the rc files. It reads the rc files even if MODULE.bazel fails, so that watch sees them too.
 func readCheckout(r Request, watch func(file string)) (c checkout, _ error) {
 	c = checkout{Request: r, files: newFiles(r.Workspace, watch)}
 	var moduleErr, optionsErr error
@@ -183,7 +190,8 @@ func readCheckout(r Request, watch func(file string)) (c checkout, _ error) {
 	return c, errors.Join(moduleErr, optionsErr)
 }
 
-// Fingerprint changes with MODULE.bazel, its includes and the rc files, even if only Bazel can evaluate them.
+// Fingerprint returns a digest of MODULE.bazel, its includes, the rc files and the scripts around Bazel. It works even if only Bazel can
+// evaluate them.
 func Fingerprint(workspace string) string {
 	var digests []string
 	_, _ = readCheckout(Request{Workspace: workspace}, func(file string) { digests = append(digests, digest.File(file)) })
@@ -196,4 +204,5 @@ type reason string
 func (r reason) Error() string { return string(r) }
 func (reason) Unwrap() error   { return errors.ErrUnsupported }
 
+// unsupported returns an errors.ErrUnsupported whose text says why Bazel has to decide.
 func unsupported(format string, args ...any) error { return reason(fmt.Sprintf(format, args...)) }

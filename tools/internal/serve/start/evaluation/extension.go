@@ -31,13 +31,15 @@ type served struct {
 	Manifest          json.RawMessage  `json:"manifest"`
 	DefaultMirrorJSON string           `json:"default_mirror_json"`
 
-	facts   fact.Facts // of the lock file
+	facts   fact.Facts // of MODULE.bazel.lock
 	request struct {   // of Manifest
 		LocalTool       string   `json:"local_tool"`
 		OtherMirrorJSON []string `json:"other_mirror_json"`
 	}
 }
 
+// runExtension runs the module extension from rules, returns the settings that it yields, and passes what it has printed to c.Warn. It
+// fails if Bazel would change the facts in MODULE.bazel.lock, or if another Bazel module may require one of the locked packages.
 func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 	stored, err := c.readFacts()
 	if err != nil {
@@ -65,7 +67,8 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 	return s, nil
 }
 
-// readFacts fails for a lock file that is missing or cut off, even if nothing has to be locked.
+// readFacts returns the extension's facts in MODULE.bazel.lock. It fails if that file is missing, empty or cut off by an interrupted
+// repair, even if nothing has to be locked.
 func (c checkout) readFacts() (fact.Facts, error) {
 	file := filepath.Join(c.Workspace, lockfileName)
 	if c.files.watch(file + lockfile.CutOffSuffix); lockfile.IsRepairInterrupted(file) {
@@ -79,7 +82,8 @@ func (c checkout) readFacts() (fact.Facts, error) {
 	return lockfile.ParseFacts(file, []byte(text), id)
 }
 
-// callExtension returns the facts that Bazel would write.
+// callExtension calls the extension's implementation with the root module's tags, and returns the facts that Bazel would write. The
+// repositories that it declares are left in i.
 func (c checkout) callExtension(i *interpreter) (facts fact.Facts, _ error) {
 	extension, err := i.global(extensionsFile, extensionName)
 	if err != nil {
@@ -103,6 +107,8 @@ func (c checkout) callExtension(i *interpreter) (facts fact.Facts, _ error) {
 	return facts, err
 }
 
+// callSettings calls served_settings in hub_settings.bzl with the description of the hub repository, and decodes the result. callExtension
+// must have declared that repository in i.
 func (c checkout) callSettings(i *interpreter) (s served, _ error) {
 	describe, err := i.global("//tf/private/repositories:hub_settings.bzl", "served_settings")
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-// files is the only way in which Starlark reaches the checkout, so no edit is missed.
+// files reads the checkout for Starlark, and reports each file to watch. Starlark has no other way to the checkout, so no edit is missed.
 type files struct {
 	workspace string
 	watch     func(file string)
@@ -24,6 +24,7 @@ func newFiles(workspace string, watch func(file string)) *files {
 	return &files{workspace: workspace, watch: watch, texts: map[string]string{}}
 }
 
+// stat is os.Stat, and also reports file to f.watch. It fails for a file outside the workspace.
 func (f *files) stat(file string) (os.FileInfo, error) {
 	if !fsutil.IsWithin(f.workspace, file) {
 		return nil, unsupported("%s is outside the workspace", file)
@@ -32,7 +33,7 @@ func (f *files) stat(file string) (os.FileInfo, error) {
 	return os.Stat(file)
 }
 
-// read returns the same text each time.
+// read returns the text of a regular file in the workspace. It keeps the text, so later calls return the same even if the file changes.
 func (f *files) read(file string) (string, error) {
 	if text, isRead := f.texts[file]; isRead {
 		return text, nil
@@ -47,6 +48,7 @@ func (f *files) read(file string) (string, error) {
 	return string(text), err
 }
 
+// areUnchanged reports whether every file that read has returned still has the same text on disk.
 func (f *files) areUnchanged() bool {
 	for file, text := range f.texts {
 		if fsutil.Load(file) != text {
@@ -56,7 +58,8 @@ func (f *files) areUnchanged() bool {
 	return true
 }
 
-// pathOf returns the file of a label in the main repository. As in Bazel, its package must exist.
+// pathOf returns the path of the file that a label in the main repository names. It fails for another repository, and, as in Bazel, if the
+// label's package has no BUILD file.
 func (f *files) pathOf(l label) (string, error) {
 	name, isOwn := strings.CutPrefix(string(l), "@@//")
 	pkg, target, _ := strings.Cut(name, ":")
@@ -69,6 +72,7 @@ func (f *files) pathOf(l label) (string, error) {
 	return filepath.Join(f.workspace, pkg, target), nil
 }
 
+// buildFile returns the path of the BUILD.bazel or BUILD file of the package pkg, and fails if it has neither.
 func (f *files) buildFile(pkg string) (string, error) {
 	for _, name := range fsutil.BuildFiles {
 		file := filepath.Join(f.workspace, pkg, name)
@@ -86,7 +90,8 @@ const moduleLabel label = "@@//:MODULE.bazel"
 
 var plainLabel = lazyregexp.New(`^(?:@@?)?//([\w./-]*)(?::([\w./+-]+))?$`)
 
-// parseLabel accepts only the plain spellings of a label in the main repository, as MODULE.bazel has them.
+// parseLabel returns the canonical form of a label in the main repository, as MODULE.bazel has it. It fails for another repository, and for
+// an unusual spelling, such as one with "..".
 func parseLabel(text string) (label, error) {
 	if !strings.Contains(text, "//") && !strings.HasPrefix(text, "@") {
 		text = "//:" + strings.TrimPrefix(text, ":")

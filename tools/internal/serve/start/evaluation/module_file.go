@@ -23,15 +23,16 @@ const (
 type moduleFile struct {
 	paths        []string // of MODULE.bazel and its includes
 	name         string
-	rulesName    string   // the repo_name of its bazel_dep
+	rulesName    string   // the repo_name in the bazel_dep of rules_tf_mirror
 	ownImports   []string // the names that use_repo gives to the repositories of our extensions
-	hasOtherDeps bool
-	hasLocalDeps bool   // their files may change without a trace in the lock file
-	integrity    string // of its archive_override
+	hasOtherDeps bool     // there is a bazel_dep on another module
+	hasLocalDeps bool     // there is a local_path_override, whose files may change without a trace in MODULE.bazel.lock
+	integrity    string   // in the archive_override of rules_tf_mirror
 	urls         []string
 	tags         map[string][]tag // by the name of the extension; an extension that is used has a key
 }
 
+// tag is one call such as tf.download(...), whose class is "download".
 type tag struct {
 	class string
 	attrs starlark.StringDict
@@ -55,6 +56,8 @@ func (usage) Truth() starlark.Bool  { return true }
 func (usage) Hash() (uint32, error) { return 0, unsupported("an extension is used as a key") }
 func (usage) AttrNames() []string   { return nil }
 
+// Attr returns the function for a tag class, such as tf.download, which appends each call to u.tags. It accepts any class, but no
+// positional argument.
 func (u usage) Attr(class string) (starlark.Value, error) {
 	return function(func(args starlark.Tuple, attrs starlark.StringDict) (starlark.Value, error) {
 		if len(args) > 0 {
@@ -76,6 +79,8 @@ type moduleRun struct {
 	usedTags []usedTag
 }
 
+// runModuleFile runs MODULE.bazel and its includes, and returns what they say about rules_tf_mirror. It fails unless that module comes from
+// an archive_override. Even after an error, the result has the paths read so far.
 func runModuleFile(f *files) (moduleFile, error) {
 	r := &moduleRun{files: f, thread: &starlark.Thread{Print: func(*starlark.Thread, string) {}}}
 	r.thread.SetMaxExecutionSteps(maxModuleSteps)
@@ -89,6 +94,7 @@ func runModuleFile(f *files) (moduleFile, error) {
 	return r.moduleFile, err
 }
 
+// run executes MODULE.bazel or one of its includes, and adds file to r.paths. It fails if the file has run before, or defines a function.
 func (r *moduleRun) run(file string) error {
 	if slices.Contains(r.paths, file) {
 		return unsupported("%s is included twice", file)
@@ -116,6 +122,8 @@ func (r *moduleRun) run(file string) error {
 	return err
 }
 
+// globals returns the functions that MODULE.bazel may call. They record in r what concerns rules_tf_mirror, and fail for what only Bazel
+// can judge, such as a git_override of that module.
 func (r *moduleRun) globals() starlark.StringDict {
 	ignored := function(func(starlark.Tuple, starlark.StringDict) (starlark.Value, error) { return starlark.None, nil })
 	globals := starlark.StringDict{
@@ -145,6 +153,7 @@ func (r *moduleRun) globals() starlark.StringDict {
 	return globals
 }
 
+// limitedRange is Starlark's range, except that it fails for more than maxRange elements.
 func limitedRange(thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	numbers, err := starlark.Call(thread, starlark.Universe["range"], args, kwargs)
 	if err == nil && starlark.Len(numbers) > maxRange {
@@ -153,6 +162,7 @@ func limitedRange(thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tu
 	return numbers, err
 }
 
+// refuseOurFlags implements flag_alias. It fails if the call mentions a flag in //tf, and ignores any other alias.
 func refuseOurFlags(args starlark.Tuple, attrs starlark.StringDict) error {
 	if strings.Contains(args.String()+attrs.String(), "//tf:") {
 		return unsupported("it has a flag_alias for a flag of %s", moduleName)
@@ -160,11 +170,13 @@ func refuseOurFlags(args starlark.Tuple, attrs starlark.StringDict) error {
 	return nil
 }
 
+// module implements the function module of MODULE.bazel, and records only the module's name.
 func (r *moduleRun) module(_ starlark.Tuple, attrs starlark.StringDict) error {
 	r.name = textOf(attrs["name"])
 	return nil
 }
 
+// useRepo implements use_repo. For an extension of rules_tf_mirror, it adds the imported names to r.ownImports.
 func (r *moduleRun) useRepo(args starlark.Tuple, renamed starlark.StringDict) error {
 	for _, arg := range args {
 		if u, ok := arg.(usage); ok && strings.HasSuffix(u.file, extensionsFile) {
@@ -174,12 +186,13 @@ func (r *moduleRun) useRepo(args starlark.Tuple, renamed starlark.StringDict) er
 	return nil
 }
 
-// hasOnly reports whether a call about our module has no parameter but some. That of a later Bazel might change what we run. The calls
-// about other modules cannot, so their mistakes are left to Bazel.
+// hasOnly reports whether every name in attrs is among known. In a call about rules_tf_mirror, a parameter of a later Bazel might change
+// what runs. The calls about other modules cannot, so their mistakes are left to Bazel.
 func hasOnly(attrs starlark.StringDict, known ...string) bool {
 	return !slices.ContainsFunc(attrs.Keys(), func(name string) bool { return !slices.Contains(known, name) })
 }
 
+// include implements include: it runs the named file. It accepts only a label that starts with // and ends in .MODULE.bazel.
 func (r *moduleRun) include(args starlark.Tuple, _ starlark.StringDict) error {
 	if len(args) != 1 || !strings.HasPrefix(textOf(args[0]), "//") || !strings.HasSuffix(textOf(args[0]), ".MODULE.bazel") {
 		return unsupported("an include has an unusual label")
@@ -195,6 +208,8 @@ func (r *moduleRun) include(args starlark.Tuple, _ starlark.StringDict) error {
 	return r.run(file)
 }
 
+// bazelDep implements bazel_dep. For rules_tf_mirror, it records the repository's name, and fails for a second or unusual call. For any
+// other module, it only sets r.hasOtherDeps.
 func (r *moduleRun) bazelDep(_ starlark.Tuple, attrs starlark.StringDict) error {
 	switch name := textOf(attrs["name"]); {
 	case name != moduleName:
@@ -210,7 +225,8 @@ func (r *moduleRun) bazelDep(_ starlark.Tuple, attrs starlark.StringDict) error 
 	return nil
 }
 
-// archiveOverride accepts for our module only what the installer writes. Patches or a prefix would give Bazel other files.
+// archiveOverride implements archive_override. It records the integrity and the URLs of rules_tf_mirror, and ignores other modules. It
+// fails for other attributes than the installer writes, because patches or a prefix would give Bazel other files.
 func (r *moduleRun) archiveOverride(_ starlark.Tuple, attrs starlark.StringDict) (err error) {
 	if name := textOf(attrs["module_name"]); name != "" && name != moduleName {
 		return nil
@@ -223,6 +239,8 @@ func (r *moduleRun) archiveOverride(_ starlark.Tuple, attrs starlark.StringDict)
 	return err
 }
 
+// useExtension implements use_extension: it records and returns a usage, which collects the tags. A parameter such as isolate marks the
+// usage as altered.
 func (r *moduleRun) useExtension(args starlark.Tuple, attrs starlark.StringDict) (starlark.Value, error) {
 	for i, name := range []string{"extension_bzl_file", "extension_name"} {
 		if i < len(args) {
@@ -237,6 +255,8 @@ func (r *moduleRun) useExtension(args starlark.Tuple, attrs starlark.StringDict)
 	return u, nil
 }
 
+// alter implements inject_repo and override_repo: it marks the extension among args as altered, which collectTags refuses for those of
+// rules_tf_mirror.
 func (r *moduleRun) alter(args starlark.Tuple, _ starlark.StringDict) error {
 	for _, arg := range args {
 		if u, ok := arg.(usage); ok {
@@ -246,7 +266,8 @@ func (r *moduleRun) alter(args starlark.Tuple, _ starlark.StringDict) error {
 	return nil
 }
 
-// collectTags runs last, because a use_extension may precede the bazel_dep that names its repository.
+// collectTags fills r.tags with the tags of rules_tf_mirror's extensions. It fails if such an extension is altered, or its label is spelled
+// unusually. It runs last, because a use_extension may precede the bazel_dep that names its repository.
 func (r *moduleRun) collectTags() error {
 	ownFile := "@" + r.rulesName + extensionsFile
 	r.tags = map[string][]tag{}

@@ -45,9 +45,12 @@ var (
 	comment = lazyregexp.New(`(?m)(?:^|[ \t])#.*`)
 )
 
-// commands are those whose lines reach `bazel run`. A later one wins.
+// commands are the Bazel commands whose lines in an rc file apply to `bazel run`. The line of a later command wins.
 var commands = []string{"always", "common", "build", "run"}
 
+// readOptions reads the rc files and the scripts around Bazel, and returns the options that affect a short command. It fails if it cannot
+// be sure of their effect, as with an override of rules_tf_mirror, or //tf:version under a --config that may apply. It calls watch for each
+// file that it reads or looks for.
 func readOptions(r Request, module moduleFile, watch func(file string)) (options, error) {
 	o := options{platform: hostPlatform, fastPlans: true}
 	note := func(file string) {
@@ -89,7 +92,8 @@ func readOptions(r Request, module moduleFile, watch func(file string)) (options
 	return o, nil
 }
 
-// optionThatChanges returns the first option in a text that gives Bazel other rules, tags or repositories of ours, or "".
+// optionThatChanges returns the first option in text with which Bazel would evaluate rules_tf_mirror differently than this package does, or
+// "". These are an override of that module or of one of its repositories, --ignore_dev_dependency, and the options of needsOwnRepositories.
 func (m moduleFile) optionThatChanges(text string) string {
 	for _, match := range replacement.FindAllStringSubmatch(text, -1) {
 		if name := match[2]; name == "" || strings.HasPrefix(name, moduleName) || name == m.rulesName || slices.Contains(m.ownImports, name) {
@@ -102,12 +106,15 @@ func (m moduleFile) optionThatChanges(text string) string {
 	return needsOwnRepositories.FindString(text)
 }
 
+// replacesModule reports whether text has an option that overrides or injects a module, or overrides a repository. Such a module's tags may
+// change without a trace in the checkout.
 func replacesModule(text string) bool {
 	mayHaveTags := func(match []string) bool { return match[1] != "--inject_repository" }
 	return slices.ContainsFunc(replacement.FindAllStringSubmatch(text, -1), mayHaveTags)
 }
 
-// checkWorkingDirectory fails if a Bazel that starts there would import an rc file that was not read.
+// checkWorkingDirectory returns an error if one of relativeImports names another rc file in the current directory than in the workspace's
+// top directory. A Bazel that starts here would import that file, which was not read.
 func checkWorkingDirectory(workspace string, relativeImports []string) error {
 	for _, name := range relativeImports {
 		if fsutil.Exists(name) && fsutil.Canonical(name) != fsutil.Canonical(filepath.Join(workspace, name)) {
@@ -117,7 +124,8 @@ func checkWorkingDirectory(workspace string, relativeImports []string) error {
 	return nil
 }
 
-// apply reports whether it knows an option. pkg begins the labels of our flags.
+// apply sets o from one Bazel option: //tf:version, //tf:fast_plans, or on macOS the host platform //tf:rosetta. It returns false for any
+// other option, and for an invalid value. pkg is the prefix of those labels, such as "@rules_tf_mirror//tf:".
 func (o *options) apply(option, pkg string) (isKnown bool) {
 	name, value, hasValue := strings.Cut(option, "=")
 	switch {
@@ -137,8 +145,9 @@ func (o *options) apply(option, pkg string) (isKnown bool) {
 	return true
 }
 
-// linesThatMayApply leaves out only a --config that nothing names. A wrapper often chooses one by a variable such as CI, so with a wrapper,
-// any line may apply whose text is grave.
+// linesThatMayApply returns the rc lines that `bazel run` may use, ordered so that a later line wins. It leaves out the lines of a --config
+// that neither the scripts, another such line nor the operating system selects. A wrapper such as tools/bazel often chooses a --config by a
+// variable such as CI, so with hasWrapper, it also keeps each line for whose text isGrave is true.
 func linesThatMayApply(rc bazelrc.Options, scripts string, hasWrapper bool, isGrave func(text string) bool) (lines []bazelrc.Line) {
 	named := []string{"", strings.Replace(runtime.GOOS, "darwin", "macos", 1)} // see --enable_platform_specific_config
 	isComputed := false
@@ -182,6 +191,7 @@ func scriptsAroundBazel(r Request, watch func(file string)) (text string, hasWra
 	return text, hasWrapper
 }
 
+// cachesOf returns the repository caches to search: r.Cache if it is set, and then those of the rc files and Bazel's defaults.
 func cachesOf(r Request, rc bazelrc.Options) []string {
 	if r.Cache == "" {
 		return rc.RepositoryCaches()
@@ -189,8 +199,8 @@ func cachesOf(r Request, rc bazelrc.Options) []string {
 	return append([]string{r.Cache}, rc.RepositoryCaches()...)
 }
 
-// Caches returns where the store finds archives after Bazel has answered. It returns none if Bazel's own repositories have to serve, as
-// with a vendor directory, which may lack those of the archives.
+// Caches returns the repository caches in which the store finds archives after Bazel has built the settings. It returns none if the rc
+// files are unclear, or if Bazel's own repositories have to serve, as with a vendor directory, which may lack the archives' repositories.
 func Caches(r Request) []string {
 	unwatched := func(string) {}
 	scripts, hasWrapper := scriptsAroundBazel(r, unwatched)

@@ -20,7 +20,8 @@ import (
 
 const hostPlatform = runtime.GOOS + "_" + runtime.GOARCH
 
-// readRules returns the sources that Bazel would use, provided that it would use this helper with them.
+// readRules returns the files in the archive of rules_tf_mirror that MODULE.bazel names. It fails unless Bazel would use this helper with
+// them: the helper must be built from those sources, or be the one that tfmirror.local names.
 func (c checkout) readRules() (rulesarchive.Files, error) {
 	archive, err := c.findArchive()
 	if err != nil {
@@ -41,7 +42,7 @@ func (c checkout) readRules() (rulesarchive.Files, error) {
 	return rules, nil
 }
 
-// rulesChecksum returns the SHA-256 of our archive, or nil if its integrity is something else.
+// rulesChecksum returns the SHA-256 in the integrity of rules_tf_mirror's archive_override, or nil if that is no valid SHA-256.
 func (c checkout) rulesChecksum() []byte {
 	encoded, isSHA256 := strings.CutPrefix(c.module.integrity, "sha256-")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
@@ -51,7 +52,8 @@ func (c checkout) rulesChecksum() []byte {
 	return sum
 }
 
-// findArchive looks where Bazel would before it downloads. Any file with the checksum will do.
+// findArchive returns the content of the archive of rules_tf_mirror. It looks where Bazel would before it downloads: in each --distdir and
+// repository cache. Any file with the right checksum will do.
 func (c checkout) findArchive() ([]byte, error) {
 	sum := c.rulesChecksum()
 	if sum == nil {
@@ -91,7 +93,8 @@ func (c checkout) checkLocalHelper(binary string) error {
 	return nil
 }
 
-// localProgram returns the tool of tf.local, which the manifest names. It returns "" for a downloaded tool, and for one on PATH.
+// localProgram checks name, the manifest's value for tf.local, and returns it as the path of Terraform. It returns "" for a downloaded
+// Terraform, and for one on PATH. It fails for a label, a missing file, a wrapper or a short command.
 func localProgram(name string) (string, error) {
 	switch {
 	case name == "", name == "PATH":

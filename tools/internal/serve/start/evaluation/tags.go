@@ -6,7 +6,8 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// tagsByClass returns the member `tags` of a module. classes is that argument of module_extension.
+// tagsByClass returns a module's member `tags`: a struct with a list of tags for each class. classes is the tag_classes argument of
+// module_extension. It fails for a tag of an unknown class, or with invalid attributes.
 func tagsByClass(classes starlark.Value, tags []tag) (starlark.Value, error) {
 	definitions, lists := entriesOf(classes), map[string][]starlark.Value{}
 	for _, t := range tags {
@@ -26,7 +27,8 @@ func tagsByClass(classes starlark.Value, tags []tag) (starlark.Value, error) {
 	return newStruct(byClass), nil
 }
 
-// withTypes returns a struct with every attribute of the tag's class.
+// withTypes returns the tag as the extension sees it: a struct with every attribute that attrs defines, converted to its type, or zero if
+// it is unset. It fails for an unknown attribute, an invalid value, and an unset attribute that is mandatory or has a default.
 func (t tag) withTypes(attrs starlark.StringDict) (_ starlark.Value, err error) {
 	for name := range t.attrs {
 		if !attrs.Has(name) {
@@ -65,7 +67,8 @@ var zeros = map[string]func() starlark.Value{
 	"string_list_dict": func() starlark.Value { return new(starlark.Dict) },
 }
 
-// convert returns the value of an attribute. given is nil if that is unset.
+// convert returns given as the value of an attribute of a kind such as "label" or "string_list", and fails if its type does not fit. If
+// given is nil, the attribute is unset, and gets the kind's zero value.
 func convert(kind string, given starlark.Value) (starlark.Value, error) {
 	if given == nil {
 		return zeros[kind](), nil
@@ -87,6 +90,7 @@ func convert(kind string, given starlark.Value) (starlark.Value, error) {
 	return nil, unsupported("an attribute of the type %s has a %s", kind, given.Type())
 }
 
+// convertList converts a list or tuple of strings to a list whose elements have the given kind, "string" or "label".
 func convertList(kind string, given starlark.Value) (starlark.Value, error) {
 	texts, err := textsOf(given)
 	elements := make([]starlark.Value, len(texts))
@@ -96,6 +100,7 @@ func convertList(kind string, given starlark.Value) (starlark.Value, error) {
 	return starlark.NewList(elements), err
 }
 
+// convertDict returns a copy of a dict with each value converted to kind. Its keys must be strings.
 func convertDict(kind string, given *starlark.Dict) (starlark.Value, error) {
 	converted := new(starlark.Dict)
 	for _, item := range given.Items() {

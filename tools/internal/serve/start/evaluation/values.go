@@ -8,7 +8,7 @@ import (
 	"go.starlark.net/starlarkstruct"
 )
 
-// function returns a built-in function that takes any arguments.
+// function wraps f as a Starlark built-in that takes any positional and named arguments. A repeated named argument is an error.
 func function(f func(args starlark.Tuple, named starlark.StringDict) (starlark.Value, error)) *starlark.Builtin {
 	call := func(_ *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 		named := starlark.StringDict{}
@@ -23,14 +23,14 @@ func function(f func(args starlark.Tuple, named starlark.StringDict) (starlark.V
 	return starlark.NewBuiltin("function", call)
 }
 
-// procedure is function without a result.
+// procedure wraps f as a Starlark built-in that takes any arguments, and returns None.
 func procedure(f func(args starlark.Tuple, named starlark.StringDict) error) *starlark.Builtin {
 	return function(func(args starlark.Tuple, named starlark.StringDict) (starlark.Value, error) {
 		return starlark.None, f(args, named)
 	})
 }
 
-// unary is function for the first argument alone.
+// unary wraps f as a Starlark built-in that passes on its first positional argument, and ignores the others. A call without one fails.
 func unary(f func(arg starlark.Value) (starlark.Value, error)) *starlark.Builtin {
 	return function(func(args starlark.Tuple, _ starlark.StringDict) (starlark.Value, error) {
 		if len(args) == 0 {
@@ -44,7 +44,7 @@ func newStruct(members starlark.StringDict) *starlarkstruct.Struct {
 	return starlarkstruct.FromStringDict(starlarkstruct.Default, members)
 }
 
-// membersOf returns none unless a value is a struct.
+// membersOf returns the members of a Starlark struct, or an empty map for any other value.
 func membersOf(value starlark.Value) starlark.StringDict {
 	members := starlark.StringDict{}
 	if s, ok := value.(*starlarkstruct.Struct); ok {
@@ -53,7 +53,7 @@ func membersOf(value starlark.Value) starlark.StringDict {
 	return members
 }
 
-// entriesOf returns none unless a value is a dict.
+// entriesOf returns the entries of a Starlark dict by their string keys, or an empty map for any other value.
 func entriesOf(value starlark.Value) starlark.StringDict {
 	entries := starlark.StringDict{}
 	if dict, ok := value.(*starlark.Dict); ok {
@@ -64,13 +64,13 @@ func entriesOf(value starlark.Value) starlark.StringDict {
 	return entries
 }
 
-// textOf returns "" unless a value is a string.
+// textOf returns the text of a Starlark string, or "" for any other value.
 func textOf(value starlark.Value) string {
 	text, _ := starlark.AsString(value)
 	return text
 }
 
-// textsOf accepts a list or a tuple of strings.
+// textsOf returns the elements of a Starlark list or tuple of strings, and fails for any other value.
 func textsOf(value starlark.Value) (texts []string, _ error) {
 	switch value.(type) {
 	case *starlark.List, starlark.Tuple:

@@ -12,21 +12,21 @@ import (
 	"rules_tf_mirror/tools/internal/serve/remember"
 )
 
-// Sources are the files of an outline.
+// Sources names the files from which Read builds an Outline.
 type Sources struct {
 	Index      string   // of a tf_mirror target; may be empty
-	Workspace  string   // empty if no locked files are recorded
+	Workspace  string   // the checkout; if it is empty, Outline.Shell stays zero
 	Extension  string   // whose facts count
 	MirrorJSON []string // besides that of the index
 }
 
-// Outline is what Sources say.
+// Outline has the text of a mirror's index, and the record of the checkout's locked files by which a stale shell is recognized.
 type Outline struct {
 	Index json.RawMessage    `json:"index,omitempty"`
 	Shell staleness.Baseline `json:"shell"`
 }
 
-// Read returns the outline of some sources.
+// Read returns the Outline of the files that s names. It reuses the result of an earlier process until one of the files changes.
 func Read(s Sources) (Outline, error) {
 	if s.Index != "" {
 		index, err := filepath.Abs(s.Index)
@@ -38,6 +38,7 @@ func Read(s Sources) (Outline, error) {
 	return remember.Value(s, s.read)
 }
 
+// read builds the Outline without the cache, and calls watch for each file that the result depends on.
 func (s Sources) read(watch func(file string)) (o Outline, err error) {
 	var index struct {
 		MirrorJSON string `json:"mirror_json"`

@@ -17,8 +17,8 @@ import (
 // UndoCommand is the helper's command that prints Undo.
 const UndoCommand = "without-mirror"
 
-// Undo returns the commands that take what with_mirror has added out of a POSIX shell's lists. They hold the user's own values, so
-// they are only for eval. current is the wrapper that the shell is about to get.
+// Undo returns the POSIX shell commands that remove what with_mirror has added to PATH, TF_CLI_ARGS_init and MISE_DISABLE_TOOLS. They hold
+// the user's own values, so they are only for eval. current is the wrapper that the shell is about to get.
 func Undo(environ process.Env, current string) (commands string) {
 	own := withoutEarlier(environ, current)
 	for _, name := range []string{"PATH", initArguments, miseDisabled} {
@@ -29,8 +29,8 @@ func Undo(environ process.Env, current string) (commands string) {
 	return commands
 }
 
-// withoutEarlier returns an environment whose lists have only the user's items. The settings of the wrappers that the environment
-// names are the record of what with_mirror has added.
+// withoutEarlier returns environ without the items that an earlier with_mirror has added to PATH, TF_CLI_ARGS_init and MISE_DISABLE_TOOLS.
+// It learns those items from the settings of the wrappers on PATH, in TG_TF_PATH and at current.
 func withoutEarlier(environ process.Env, current string) process.Env {
 	flags := environ.Get(initArguments)
 	disabled := environ.Get(miseDisabled)
@@ -50,6 +50,7 @@ func withoutEarlier(environ process.Env, current string) process.Env {
 	return environ.With("PATH", onpath.WithoutOurs(environ.Get("PATH"))).With(initArguments, flags)
 }
 
+// settingsIn reads the settings of the wrapper or shim that with_mirror has installed in dir. found is false for any other directory.
 func settingsIn(dir string) (settings wrapper.Settings, found bool) {
 	if !onpath.IsOurs(dir) {
 		return settings, false
@@ -66,7 +67,8 @@ func settingsIn(dir string) (settings wrapper.Settings, found bool) {
 	return settings, false
 }
 
-// flagsOf returns each flag that with_mirror may have set for a wrapper. Its packages need not exist anymore.
+// flagsOf returns each -plugin-dir flag that with_mirror may have added to TF_CLI_ARGS_init for these settings. Their packages need not
+// exist anymore.
 func flagsOf(settings wrapper.Settings) []string {
 	flags := []string{wrapper.PluginDirFlag(settings.EmptyDir)}
 	for _, p := range settings.Mirror.Packages {
@@ -75,7 +77,8 @@ func flagsOf(settings wrapper.Settings) []string {
 	return flags
 }
 
-// without does not split the list, so that the other items keep their quoting.
+// without removes every occurrence of items from list, whose elements are joined by separator. It does not split the list, so that the
+// other elements keep their quoting.
 func without(list, separator string, items []string) string {
 	list = separator + list + separator
 	for _, item := range items {

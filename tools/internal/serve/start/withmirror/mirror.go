@@ -28,12 +28,12 @@ const refetchAdvice = "To fetch the providers again, run: bazel fetch --force "
 type Mirror struct {
 	settings wrapper.Settings
 	wrapper  string   // absolute, alone in its directory, and named after the tool
-	shims    []string // likewise, for the further programs
+	shims    []string // likewise, for Terragrunt and TFLint
 	packages []unpacked.Package
 }
 
-// Open finds the packages beside their stamps, and installs the wrapper. It fails if a package has changed since Bazel unpacked
-// it, because init would accept its hash.
+// Open finds the unpacked packages beside their stamp files, and installs the wrapper and the shims. It fails if a package has changed
+// since Bazel unpacked it, because init would accept its hash.
 func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mirror, err error) {
 	if !settings.IsToolStored() { // a link in a restored store may lead anywhere
 		if settings.Program, err = lastingPath(settings.Program); err != nil {
@@ -63,8 +63,9 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	return m, nil
 }
 
-// lastingPath leaves the runfiles, where a build with another //tf:version would change the tool of an open shell. A link to a
-// binary of another name stays, because a version manager's shim needs the name.
+// lastingPath returns the absolute path of program with its symbolic links resolved. That leads out of the runfiles, where a build with
+// another //tf:version would change the Terraform of an open shell. A link to a binary of another name is not resolved, because a version
+// manager's shim needs the name.
 func lastingPath(program string) (string, error) {
 	program, err := filepath.Abs(program)
 	if err != nil {
@@ -76,7 +77,8 @@ func lastingPath(program string) (string, error) {
 	return program, nil
 }
 
-// ParseIndex parses the index of a tf_mirror target, which is from file. archives are those of its modules, in the same order.
+// ParseIndex parses text, the index of a tf_mirror target, and gives each module the real path of its archive. archives are in the order of
+// the index's modules. file is only named in errors.
 func ParseIndex(file string, text []byte, archives []string) (index stage.Mirror, err error) {
 	if err := json.Unmarshal(text, &index); err != nil {
 		return index, fmt.Errorf("%s: %w", file, err)
@@ -93,7 +95,8 @@ func ParseIndex(file string, text []byte, archives []string) (index stage.Mirror
 	return index, nil
 }
 
-// describe returns the packages with the checksums that the index has for them.
+// describe returns a stage.Package with its stamp for each unpacked package. If indexed has the same source and version, the result has
+// that element's checksums.
 func describe(packages []unpacked.Package, indexed []stage.Package) (described []stage.Package) {
 	for _, p := range packages {
 		pkg := stage.Package{Source: p.Source.String(), Version: p.Version.String()}
@@ -107,6 +110,8 @@ func describe(packages []unpacked.Package, indexed []stage.Package) (described [
 	return described
 }
 
+// openPackages returns the unpacked package beside each stamp, in the same order. It checks their files in parallel, and fails if a package
+// is missing or has changed.
 func openPackages(ctx context.Context, settings wrapper.Settings, stamps []string) ([]unpacked.Package, error) {
 	packages := make([]unpacked.Package, len(stamps))
 	var group errgroup.Group
@@ -133,7 +138,8 @@ func (m Mirror) CheckPlatform(ctx context.Context, dir string) error {
 	return stage.CheckPlatform(ctx, string(m.settings.Tool), m.settings.Program, dir, m.packages[0].PluginDir)
 }
 
-// pluginDirs is never empty, because init would then query the registries.
+// pluginDirs returns the directories for init's -plugin-dir flags, one for each package. Without packages it returns EmptyDir, because init
+// would otherwise query the registries.
 func (m Mirror) pluginDirs() (dirs []string) {
 	dirs = xslices.Map(m.packages, func(p unpacked.Package) string { return filepath.ToSlash(p.PluginDir) })
 	if len(dirs) == 0 {
@@ -142,7 +148,7 @@ func (m Mirror) pluginDirs() (dirs []string) {
 	return dirs
 }
 
-// binDirs go before PATH, in this order.
+// binDirs returns the directories of the wrapper and then of the shims, which go in front of PATH in this order.
 func (m Mirror) binDirs() []string {
 	dirs := []string{filepath.Dir(m.wrapper)}
 	for _, shim := range m.shims {
@@ -151,7 +157,7 @@ func (m Mirror) binDirs() []string {
 	return dirs
 }
 
-// Program returns the path of the wrapper or the shim that has a name.
+// Program returns the path of the wrapper or the shim with this name, such as terraform or terragrunt.
 func (m Mirror) Program(name string) (path string, found bool) {
 	if name == string(m.settings.Tool) {
 		return m.wrapper, true
@@ -162,7 +168,8 @@ func (m Mirror) Program(name string) (path string, found bool) {
 	return "", false
 }
 
-// LookPath finds a command as a shell would with the mirror's variables.
+// LookPath returns the path of a command as a shell with the mirror's variables would find it: the wrapper or a shim, or else a program on
+// PATH.
 func (m Mirror) LookPath(name string) (string, error) {
 	if path, found := m.Program(name); found {
 		return path, nil

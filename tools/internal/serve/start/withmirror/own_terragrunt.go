@@ -26,7 +26,8 @@ const startedVariable = "TFMIRROR_TERRAGRUNT_STARTED"
 // maxStarts limits how often one program gets the same command if there is no other. A hook may repeat its unit's command once.
 const maxStarts = 2
 
-// FindTerragrunt returns the user's own Terragrunt, and an environment without any shim or short command on PATH. A version manager that
+// FindTerragrunt returns the path of the user's own Terragrunt, and the environment in which to start it. Among several on PATH, it prefers
+// one that has not led to this shim. The environment records the start, and has no shim or short command on PATH: a version manager that
 // falls back to the next Terragrunt there would otherwise start the shim again.
 func FindTerragrunt(command []string, environ process.Env) (string, process.Env, error) {
 	found := searchTerragrunt(environ.Get("PATH"))
@@ -52,23 +53,26 @@ func FindTerragrunt(command []string, environ process.Env) (string, process.Env,
 	return program, environ.With("PATH", strings.Join(found.dirs, string(os.PathListSeparator))), err
 }
 
-// startOf identifies the start of a program. It leaves out the flags, because a wrapper may add some. A hook that calls the short command
-// runs another command, or runs it in another directory, so it gets the same Terragrunt as its caller.
+// startOf returns the word that stands in startedVariable for one start of program: a hash of its path, Terragrunt's working directory and
+// the command's name. It leaves out the flags, because a wrapper may add some. A hook that calls the short command runs another command, or
+// runs it in another directory, so it gets the same Terragrunt as its caller.
 func startOf(program string, args []string, environ process.Env) string {
 	dir, _ := os.Getwd() // FillUnits or Terragrunt reports the error
 	command, _ := tgcache.ParseCommand(args, dir, environ.Get)
 	return fmt.Sprintf("%.8x,", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", program, command.WorkingDir, command.Name)))
 }
 
-// terragruntSearch is what a value of PATH has of Terragrunt.
+// terragruntSearch is the result of searching PATH for programs named terragrunt.
 type terragruntSearch struct {
-	dirs         []string // all but those of the shims and the short commands
+	dirs         []string // the directories of PATH, except those of the shims and the short commands
 	programs     []string // the user's own, in the order of PATH
-	beforeScript []string // those of them that precede the first short command
-	hasScript    bool
-	isShimFirst  bool
+	beforeScript []string // the programs that precede the first short command
+	hasScript    bool     // PATH has the short command
+	isShimFirst  bool     // a shim precedes the user's programs and the short command
 }
 
+// searchTerragrunt looks for terragrunt in each directory of path, a value of PATH, and tells the user's own programs from the shims and
+// the short commands.
 func searchTerragrunt(path string) (s terragruntSearch) {
 	for _, dir := range filepath.SplitList(path) {
 		program, err := exec.LookPath(filepath.Clean(dir) + string(filepath.Separator) + Terragrunt)
@@ -88,8 +92,9 @@ func searchTerragrunt(path string) (s terragruntSearch) {
 	return s
 }
 
-// withCallersLast moves the programs that may have started the short command to the end. They stay in the list, because the only real
-// Terragrunt may precede the short commands on PATH.
+// withCallersLast returns s.programs with those last that may be wrappers which have started the short command: the programs that precede
+// it on PATH, and at the very end the scripts that name its directory. They stay in the list, because the only real Terragrunt may precede
+// the short commands on PATH.
 func (s terragruntSearch) withCallersLast() []string {
 	var others, preceding, forwarding []string
 	for _, program := range s.programs {

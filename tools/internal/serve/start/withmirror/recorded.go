@@ -13,15 +13,17 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-// ErrUnrecorded says that Bazel has just resolved a package, so nobody has reviewed its checksum and its signer.
+// ErrUnrecorded says that Bazel has just resolved a package, so its checksum and its signer have not been reviewed.
 var ErrUnrecorded = errors.New("with_mirror --locked refuses what MODULE.bazel.lock lacks")
 
+// unrecorded returns ErrUnrecorded for a package, with the command that records it.
 func unrecorded(name, version string) error {
 	return fmt.Errorf("%w: %s. To record it, run `%s`, and commit the result",
 		ErrUnrecorded, strings.TrimSpace(name+" "+version), hub.LockCommand())
 }
 
-// OnlyRecorded returns Bazel's settings for --locked. A package that MODULE.bazel.lock lacks stops the directories that need it.
+// OnlyRecorded returns the settings for --locked, in which each provider, module and program that MODULE.bazel.lock lacks is refused. Only
+// the directories that need such a package then fail. OnlyRecorded itself fails if that file lacks Terraform's default version.
 func OnlyRecorded(s wrapper.Settings) (wrapper.Settings, error) {
 	if s.Workspace == "" || bazel.IsLinkTree(s.Workspace) { // a test or an action cannot read that file
 		return s, nil
@@ -43,6 +45,8 @@ func OnlyRecorded(s wrapper.Settings) (wrapper.Settings, error) {
 	return s, nil
 }
 
+// withRecordedPackages returns the mirror with only the providers and modules that MODULE.bazel.lock has. The others become refusals that
+// say how to record them.
 func withRecordedPackages(all stage.Mirror, file staleness.Lockfile) stage.Mirror {
 	m := all
 	m.Packages, m.Modules, m.Refused, m.RefusedModules = nil, nil, slices.Clip(all.Refused), slices.Clip(all.RefusedModules)

@@ -16,10 +16,12 @@ import (
 // Terragrunt is the name of the shim, which fills Terragrunt's cache, and then becomes the locked Terragrunt or the user's own.
 const Terragrunt = fact.Terragrunt
 
-// IsTerragrunt reports whether a command has that file name.
+// IsTerragrunt reports whether the file name of command is terragrunt or terragrunt.exe.
 func IsTerragrunt(command string) bool { return programName(command) == Terragrunt }
 
-// FillUnits gives the units that Terragrunt's arguments need their locked sources, and returns its arguments and environment.
+// FillUnits copies the locked sources into Terragrunt's cache for the units that args select, after generating their stacks. It returns the
+// arguments and the environment with which to start Terragrunt; the environment describes Terragrunt's command to the wrapper. In a stale
+// shell, it fails for a command that uses the configuration.
 func FillUnits(
 	ctx context.Context, s wrapper.Settings, program string, args []string, environ process.Env, terminal process.Terminal,
 ) ([]string, process.Env, error) {
@@ -62,5 +64,5 @@ func FillUnits(
 	return args, environ, cache.Fill(ctx, command)
 }
 
-// Settings returns those of the wrapper and the shim.
+// Settings returns the settings with which the wrapper and the shims were installed.
 func (m Mirror) Settings() wrapper.Settings { return m.settings }

@@ -49,7 +49,8 @@ var noTerragruntCaches = []variable{
 	{"TG_PROVIDER_CACHE", "false"},            // its cache server would query the registries for their services
 }
 
-// Variables returns the changes for an environment.
+// Variables returns the changes that make an environment use the mirror, such as the wrapper on PATH and init's -plugin-dir flags. It reads
+// environ only to find a configured plugin cache, for which it creates a replacement (see ownPluginCache).
 func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, error) {
 	cache, err := m.ownPluginCache(ctx, environ)
 	if err != nil {
@@ -76,7 +77,8 @@ func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, 
 	}, nil
 }
 
-// workspaceOf returns the directory that holds the short commands. In a Bazel test, they are links to that directory.
+// workspaceOf returns the source workspace, which holds the short commands. In a Bazel test, settings.Workspace is a link tree whose short
+// commands only link there.
 func workspaceOf(settings wrapper.Settings) string {
 	if bazel.IsLinkTree(settings.Workspace) {
 		return bazel.WorkspaceOf(settings.Workspace)
@@ -84,7 +86,8 @@ func workspaceOf(settings wrapper.Settings) string {
 	return settings.Workspace
 }
 
-// miseNames are those under which mise would put its own copy of a locked program before ours.
+// miseNames returns the names to add to MISE_DISABLE_TOOLS for Terraform and the other locked programs. mise would otherwise put its own
+// copies before the wrapper and the shims on PATH.
 func miseNames(settings wrapper.Settings) []string {
 	names := miseNamesOfTool(settings)
 	for _, p := range shimmed {
@@ -96,8 +99,9 @@ func miseNames(settings wrapper.Settings) []string {
 	return names
 }
 
-// miseNamesOfTool returns none if tf.local uses mise's copy: Bazel would not find it anymore, and the shim of a disabled tool runs the
-// next one on PATH, which is the wrapper again.
+// miseNamesOfTool returns the names under which mise knows Terraform or OpenTofu. It returns none if tf.local uses mise's copy, which must
+// not be disabled: Bazel would not find it anymore, and mise's shim of a disabled tool runs the next one on PATH, which is the wrapper
+// again.
 func miseNamesOfTool(settings wrapper.Settings) []string {
 	program := fsutil.RealPath(settings.Program)
 	switch {
@@ -109,8 +113,11 @@ func miseNamesOfTool(settings wrapper.Settings) []string {
 	return []string{"terraform", "aqua:hashicorp/terraform", "asdf:terraform"}
 }
 
-// ownPluginCache keeps init away from the user's plugin cache. It would replace the packages there by links into Bazel's directories,
-// over which a later init without the mirror cannot install. An empty value turns the cache off, unless the CLI configuration has one.
+// ownPluginCache returns the value for TF_PLUGIN_CACHE_DIR. That is "", which turns the cache off, unless the CLI configuration has a
+// plugin_cache_dir. In that case it creates and returns a separate directory with links to the mirror's packages.
+//
+// init must stay away from the user's cache. It would replace the packages there by links into Bazel's directories, over which a later init
+// without the mirror cannot install.
 func (m Mirror) ownPluginCache(ctx context.Context, environ process.Env) (string, error) {
 	if cliconfig.Load(m.settings.Tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
 		return "", nil
@@ -133,12 +140,14 @@ func (m Mirror) ownPluginCache(ctx context.Context, environ process.Env) (string
 	return cache, nil
 }
 
-// WithOwnPluginCache replaces the plugin cache again when a wrapper starts, since Terramate, a Makefile or extra_arguments may have set it.
+// WithOwnPluginCache returns environ with TF_PLUGIN_CACHE_DIR set as with_mirror sets it (see ownPluginCache). A wrapper calls it when it
+// starts, since Terramate, a Makefile or extra_arguments may have changed the variable.
 func WithOwnPluginCache(ctx context.Context, s wrapper.Settings, wrapperPath string, environ process.Env) (process.Env, error) {
 	cache, err := Mirror{settings: s, wrapper: wrapperPath}.ownPluginCache(ctx, environ)
 	return environ.With(pluginCache, cache), err
 }
 
+// join joins the parts that are not empty.
 func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }
@@ -157,8 +166,8 @@ func (v Variables) Apply(environ process.Env) process.Env {
 	return environ.With(shortcommand.WorkspaceVariable, v.workspace)
 }
 
-// Shell returns the commands that do the same in a POSIX shell. They may be saved or logged, so they read the old values only when
-// they are evaluated.
+// Shell returns the commands that make the changes of Apply in a POSIX shell. They may be saved or logged, so they read the variables' old
+// values only when they are evaluated.
 func (v Variables) Shell() string {
 	if v.isStrict {
 		return v.undoEarlier() + v.exports(v.workspace)
@@ -166,11 +175,14 @@ func (v Variables) Shell() string {
 	return v.undoEarlier() + v.exports("") // a shell goes stale with the next pull, so a short command must not hand over there
 }
 
-// undoEarlier returns the command that takes an earlier mirror out of the shell's lists.
+// undoEarlier returns the shell command that removes an earlier with_mirror's items from PATH, TF_CLI_ARGS_init and MISE_DISABLE_TOOLS, by
+// running the helper's UndoCommand.
 func (v Variables) undoEarlier() string {
 	return fmt.Sprintf("[ ! -x %[1]s ] || eval \"$(%[1]s %s %s)\"\n", shell.Word(v.helper), UndoCommand, shell.Word(v.wrapper))
 }
 
+// exports returns the shell's export lines for all variables. The short commands of workspace will hand over to this mirror's programs; if
+// it is empty, none will.
 func (v Variables) exports(workspace string) string {
 	text := fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", shell.Word(strings.Join(v.binDirs, ":")))
 	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, shell.Word(v.initFlags))

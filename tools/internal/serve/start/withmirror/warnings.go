@@ -16,14 +16,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// Warnings say why the inits of a command may fail or install something unexpected.
+// Warnings returns the warnings to print before with_mirror runs command: why an init may fail or install something unexpected, or why
+// another program runs than the user may expect.
 func (m Mirror) Warnings(command []string, environ process.Env) []string {
 	return slices.Concat(
 		m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), m.ofTerragruntTool(environ), m.ofOtherTool(command),
 		ProviderCacheWarnings(command))
 }
 
-// ofOtherTool is for `terraform` in a workspace of OpenTofu, and the reverse.
+// ofOtherTool returns a warning if command is `terraform` in a workspace that locks OpenTofu, or the reverse.
 func (m Mirror) ofOtherTool(command []string) []string {
 	other := provider.OpenTofu
 	if m.settings.Tool == provider.OpenTofu {
@@ -36,7 +37,8 @@ func (m Mirror) ofOtherTool(command []string) []string {
 		"that %[1]s cannot read. Run %[1]s instead, or change use_tofu in MODULE.bazel", m.settings.Tool, other)}
 }
 
-// GitHubWarnings say what the later steps of a job lose. The setup actions set their variable only if they install a wrapper.
+// GitHubWarnings returns a warning if the GitHub action that sets up Terraform or OpenTofu has installed its own wrapper, whose outputs the
+// job's later steps will lose. Such an action sets TERRAFORM_CLI_PATH or TOFU_CLI_PATH only if it installs a wrapper.
 func (m Mirror) GitHubWarnings(environ process.Env) []string {
 	if environ.Get(strings.ToUpper(string(m.settings.Tool))+"_CLI_PATH") == "" {
 		return nil
@@ -46,7 +48,8 @@ func (m Mirror) GitHubWarnings(environ process.Env) []string {
 		"%[1]s_wrapper: false", m.settings.Tool)}
 }
 
-// ofTerragruntTool is silent about the tool's bare name, which leads to the wrapper anyway.
+// ofTerragruntTool returns a warning if the user has set TG_TF_PATH or TERRAGRUNT_TFPATH to a program that with_mirror overrules.
+// Terraform's bare name gets none, because it leads to the wrapper anyway.
 func (m Mirror) ofTerragruntTool(environ process.Env) []string {
 	old := cmp.Or(environ.Get(terragruntTool), environ.Get("TERRAGRUNT_TFPATH"), m.wrapper)
 	if old == string(m.settings.Tool) || onpath.IsOurs(filepath.Dir(old)) {
@@ -57,7 +60,8 @@ func (m Mirror) ofTerragruntTool(environ process.Env) []string {
 		terragruntTool, m.settings.Tool, old)}
 }
 
-// ofSeveralVersions is silent where each directory gets the version that mirror_json has for it.
+// ofSeveralVersions returns a warning if the mirror has several versions of a provider, of which init may select the newest. A workspace
+// with a mirror_json gets none, because each directory has its own locked version there.
 func (m Mirror) ofSeveralVersions() []string {
 	without := stage.LockFile
 	if m.settings.Workspace != "" {
@@ -85,6 +89,7 @@ func (m Mirror) ofSeveralVersions() []string {
 		strings.Join(several, ", "), without)}
 }
 
+// ofOtherPluginDirs returns a warning if TF_CLI_ARGS_init has a -plugin-dir that is not part of the mirror.
 func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {
 	old, _ := tfcli.ParseFlags("init", withoutEarlier(environ, m.wrapper).Get(initArguments)) // init reports an invalid value
 	isOther := func(f tfcli.Flag) bool { return f.Name == "plugin-dir" && !slices.Contains(m.pluginDirs(), f.Value) }
@@ -95,7 +100,8 @@ func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {
 		"Remove that flag"}
 }
 
-// ProviderCacheWarnings are about Terragrunt's flag, which overrides TG_PROVIDER_CACHE.
+// ProviderCacheWarnings returns a warning if command has Terragrunt's --provider-cache flag, which overrides with_mirror's
+// TG_PROVIDER_CACHE=false.
 func ProviderCacheWarnings(command []string) []string {
 	isOn := func(arg string) bool {
 		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")

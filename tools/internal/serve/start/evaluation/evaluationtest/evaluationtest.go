@@ -43,7 +43,7 @@ tf_providers_lock(name = "providers_lock")
 `
 )
 
-// Checkout locks Widget 1.0.0 and Terraform 1.9.5, which prints its version and its arguments.
+// Checkout is a test workspace that locks Widget 1.0.0 and a fake Terraform 1.9.5, which prints its version and its arguments.
 type Checkout struct {
 	testing.TB
 	Dir, Cache string
@@ -51,6 +51,7 @@ type Checkout struct {
 	Facts      map[string]any
 }
 
+// packRules returns a .tar.gz of this repository's .bzl files below tf, and builds it only once.
 var packRules = sync.OnceValues(func() ([]byte, error) {
 	top, err := os.Getwd()
 	for ; err == nil && !fsutil.Exists(filepath.Join(top, "go.mod")); top = filepath.Dir(top) {
@@ -72,7 +73,8 @@ var packRules = sync.OnceValues(func() ([]byte, error) {
 	return archive.Bytes(), err
 })
 
-// New needs the checkout of rules_tf_mirror, whose real .bzl files it packs.
+// New writes a Checkout and its repository cache into temporary directories. It needs the checkout of rules_tf_mirror, whose real .bzl
+// files it packs.
 func New(t testing.TB) *Checkout {
 	testtools.RequireCheckout(t)
 	c := &Checkout{TB: t, Dir: fsutil.RealPath(t.TempDir()), Cache: t.TempDir(), Sources: rulesarchive.Files{}.Digest()}
@@ -95,7 +97,7 @@ include("//:tf.MODULE.bazel")
 	return c
 }
 
-// Must ends the test after an error.
+// Must ends the test if err is not nil.
 func (c *Checkout) Must(err error) {
 	c.Helper()
 	if err != nil {
@@ -103,7 +105,7 @@ func (c *Checkout) Must(err error) {
 	}
 }
 
-// Path takes a name in the checkout, or an absolute path.
+// Path returns the absolute path of name, which is relative to the checkout or already absolute.
 func (c *Checkout) Path(name string) string { return fsutil.Absolute(c.Dir, name) }
 
 // Write replaces a file.
@@ -112,7 +114,7 @@ func (c *Checkout) Write(name, text string) { c.Must(fsutil.Write(c.Path(name), 
 // Append adds a line to a file.
 func (c *Checkout) Append(name, line string) { c.Write(name, fsutil.Load(c.Path(name))+line+"\n") }
 
-// Replace edits a file, which must have the old text.
+// Replace replaces the first occurrence of old in a file with text. The test fails if there is none.
 func (c *Checkout) Replace(name, old, text string) {
 	c.Helper()
 	before, after, found := strings.Cut(fsutil.Load(c.Path(name)), old)
@@ -122,19 +124,20 @@ func (c *Checkout) Replace(name, old, text string) {
 	c.Write(name, before+text+after)
 }
 
-// Download gives tf.download further attributes.
+// Download rewrites tf.MODULE.bazel, so that tf.download has these attributes besides version and platforms.
 func (c *Checkout) Download(attributes string) {
 	c.Write("tf.MODULE.bazel", fmt.Sprintf(Include, attributes))
 }
 
-// SaveFacts writes the lock file.
+// SaveFacts writes MODULE.bazel.lock with c.Facts.
 func (c *Checkout) SaveFacts() {
 	text, err := json.MarshalIndent(map[string]any{"lockFileVersion": 24, "facts": map[string]any{Extension: c.Facts}}, "", "  ")
 	c.Must(err)
 	c.Write("MODULE.bazel.lock", string(text)+"\n")
 }
 
-// LockTool returns the tool's archive in the cache.
+// LockTool locks a fake program that prints its version and its arguments: it puts an archive into the cache, and saves its fact. It
+// returns the archive's path.
 func (c *Checkout) LockTool(name, version string) string {
 	sum := c.cache(name, "#!/bin/bash -p\necho "+version+` "$@"`)
 	tier := map[bool]string{true: "official", false: "checksum"}[name == "terraform"]
@@ -147,7 +150,7 @@ func (c *Checkout) LockTool(name, version string) string {
 	return store.ArchivePath(c.Cache, sum)
 }
 
-// LockProvider returns the provider's archive in the cache.
+// LockProvider locks a fake provider: it puts an archive into the cache, and saves its facts. It returns the archive's path.
 func (c *Checkout) LockProvider(source, version string) string {
 	sum := c.cache("terraform-provider-"+filepath.Base(source)+"_v"+version, source+version)
 	c.Facts[fact.PackageKeyOf(source, version, Platform)] = map[string]any{
@@ -160,6 +163,7 @@ func (c *Checkout) LockProvider(source, version string) string {
 	return store.ArchivePath(c.Cache, sum)
 }
 
+// cache writes a zip with one executable, named program and containing text, into the repository cache, and returns the zip's SHA-256.
 func (c *Checkout) cache(program, text string) (sum string) {
 	var archive bytes.Buffer
 	entries, header := zip.NewWriter(&archive), &zip.FileHeader{Name: program}
