@@ -55,10 +55,10 @@ func (env *environment) view(ctx context.Context, flags lockFlags, o locktarget.
 		env.warn(view.Warnings)
 	}
 	if view.Omitted == nil {
-		return env.printView(flags, view, o.Lock.Request.Tool)
+		return env.printView(flags, view, o.Verify.Request.Tool)
 	}
 	if !flags.sbom { // that document travels without the exit code
-		_ = env.printView(flags, view, o.Lock.Request.Tool) // what --why does not find may be in an omitted directory
+		_ = env.printView(flags, view, o.Verify.Request.Tool) // what --why does not find may be in an omitted directory
 	}
 	if view.Unavailable != nil {
 		return fail(codeOf(fact.KindOf(view.Unavailable)), view.Unavailable)

@@ -21,7 +21,7 @@ import (
 // ForWorkspace returns the options with the default mirror_json if the manifest names none, but the workspace has a locked.tfversions.
 // Otherwise it returns them unchanged.
 func (o Options) ForWorkspace(ctx context.Context) Options {
-	if o.Lock.Request.MirrorJSON == "" && o.hasVersionsFile(ctx) {
+	if o.Verify.Request.MirrorJSON == "" && o.hasVersionsFile(ctx) {
 		return o.withDefaultFile()
 	}
 	return o
@@ -34,20 +34,20 @@ func (o Options) ForWorkspace(ctx context.Context) Options {
 // workspace has a locked.tfversions, the default file is used. Otherwise all requirements are hand-written: the target loses MirrorJSON and
 // Requirements, and --root is an error if it had a MirrorJSON.
 func (o LockOptions) ForWorkspace(ctx context.Context) (LockOptions, error) {
-	if o.Lock.Request.MirrorJSON != "" {
+	if o.Verify.Request.MirrorJSON != "" {
 		return o, nil
 	}
 	paths := slices.DeleteFunc(slices.Clone(o.Requirements), func(name string) bool {
 		_, isPattern := buildtree.PatternDir(filepath.ToSlash(name))
 		return isPattern
 	})
-	defaultFile := filepath.Join(filepath.Dir(o.Lock.Lockfile), mirrorjson.DefaultName)
+	defaultFile := filepath.Join(filepath.Dir(o.Verify.Lockfile), mirrorjson.DefaultName)
 	switch {
 	case len(paths) > 0 && fsutil.Canonical(o.MirrorJSON) != fsutil.Canonical(defaultFile): // as for a local module that is a dependency
 		o.Requirements = paths
 	case len(paths) > 0, o.hasVersionsFile(ctx): // the extension reads the file once this run has written it
 		o.Options = o.withDefaultFile()
-	case o.MirrorJSON != "" && len(o.Upgrade.Roots) > 0:
+	case !o.isHandWritten() && len(o.Upgrade.Roots) > 0:
 		return o, errors.New("--root requires mirror_json in tf.download: all root modules share the hand-written requirements of MODULE.bazel")
 	default:
 		o.MirrorJSON, o.Requirements = "", nil
@@ -58,20 +58,20 @@ func (o LockOptions) ForWorkspace(ctx context.Context) (LockOptions, error) {
 // withDefaultFile returns the options with a copy of the manifest that names the default mirror_json. It also notes that the extension has
 // not read that file, so that open adds its entries.
 func (o Options) withDefaultFile() Options {
-	request := *o.Lock.Request
+	request := *o.Verify.Request
 	request.MirrorJSON = mirrorjson.DefaultName
-	o.Lock.Request, o.isMirrorUnread = &request, true
+	o.Verify.Request, o.isMirrorUnread = &request, true
 	return o
 }
 
 // hasVersionsFile reports whether the workspace has a locked.tfversions that the pattern "..." would find, outside nested Bazel modules.
 func (o Options) hasVersionsFile(ctx context.Context) bool {
-	top := fsutil.Canonical(filepath.Dir(o.Lock.Lockfile))
+	top := fsutil.Canonical(filepath.Dir(o.Verify.Lockfile))
 	listed, err := git.Runner{Dir: top}.Run(ctx, "ls-files", "--cached", "--others", "--exclude-standard", "--", "*"+tfversions.FileName)
 	if err == nil && listed == "" { // Git knows of no such file, so skip the walk
 		return false
 	}
-	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: top, Tool: o.Lock.Request.Tool}, &buildtree.Findings{})
+	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: top, Tool: o.Verify.Request.Tool}, &buildtree.Findings{})
 	if err != nil {
 		return listed != ""
 	}

@@ -23,7 +23,7 @@ import (
 
 // Options are what sync and the lock target have in common.
 type Options struct {
-	Lock       verifier.Options // its Lockfile is at the top of the workspace
+	Verify     verifier.Options // its Lockfile is at the top of the workspace
 	Executable string           // the helper's path as it was started, which leads to the Bazel server
 	Unabridged bool             // warnings print their lists in full
 	Prune      bool             // drop the providers that are kept only for a state
@@ -54,27 +54,30 @@ type checkout struct {
 	writes   bool           // false in a check or a view; true in a dry run
 	trees    *git.Trees
 
-	headFacts  func() (fact.Facts, error)       // like Lock.Committed, but of HEAD even if there is a base
+	headFacts  func() (fact.Facts, error)       // like Verify.Committed, but of HEAD even if there is a base
 	movesSince func(inventory []byte) pin.Moves // set by gather
 }
 
+// isHandWritten reports whether the run maintains no mirror_json, because the user lists all providers and modules by hand.
+func (co checkout) isHandWritten() bool { return co.mirror.path == "" }
+
 // reserve stops Bazel's server and takes file locks on the workspace and on mirrorJSON, so that nothing else writes them until release is
-// called. It sets Lock.IsJustRecorded if the server may have just written MODULE.bazel.lock. It does nothing unless writes is set.
+// called. It sets Verify.IsJustRecorded if the server may have just written MODULE.bazel.lock. It does nothing unless writes is set.
 func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (release func(), err error) {
 	if !writes {
 		return func() {}, nil
 	}
 	// Stop the server before waiting. It writes MODULE.bazel.lock once more, which would undo the work of the run that held the locks.
-	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil {
-		o.Lock.IsJustRecorded = server.MayHaveWritten()
-		_ = server.Stop(ctx, o.Lock.Notice) // write warns if it is still running
+	if server := lockfile.FindServer(o.Executable, o.Verify.Lockfile); server != nil {
+		o.Verify.IsJustRecorded = server.MayHaveWritten()
+		_ = server.Stop(ctx, o.Verify.Notice) // write warns if it is still running
 	}
-	top := filepath.Dir(o.Lock.Lockfile)
-	releaseCheckout, err := fsutil.LockDir(ctx, top, func() { o.Lock.Waiting(top) })
+	top := filepath.Dir(o.Verify.Lockfile)
+	releaseCheckout, err := fsutil.LockDir(ctx, top, func() { o.Verify.Waiting(top) })
 	if err != nil || mirrorJSON == "" {
 		return releaseCheckout, err
 	}
-	releaseFile, err := fsutil.Lock(ctx, mirrorJSON, func() { o.Lock.Waiting(mirrorJSON) }) // `tfmirror gather` takes only this lock
+	releaseFile, err := fsutil.Lock(ctx, mirrorJSON, func() { o.Verify.Waiting(mirrorJSON) }) // `tfmirror gather` takes only this lock
 	if err != nil {
 		releaseCheckout()
 		return nil, err
@@ -89,12 +92,12 @@ func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (
 // override the facts. mirrorJSON is empty if all requirements are hand-written.
 func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
 	o.texts = cmp.Or(o.texts, &module.Texts{})
-	co := checkout{Options: o, dir: fsutil.Canonical(filepath.Dir(o.Lock.Lockfile)), writes: writes, trees: &git.Trees{}}
-	co.facts, co.hasFacts = recordedFacts(o.Lock)
-	co.headFacts = committedFacts(ctx, o.Lock, "HEAD")
-	co.Lock.Committed = co.headFacts
-	if o.Lock.Base != "" {
-		co.Lock.Committed = committedFacts(ctx, o.Lock, o.Lock.Base)
+	co := checkout{Options: o, dir: fsutil.Canonical(filepath.Dir(o.Verify.Lockfile)), writes: writes, trees: &git.Trees{}}
+	co.facts, co.hasFacts = recordedFacts(o.Verify)
+	co.headFacts = committedFacts(ctx, o.Verify, "HEAD")
+	co.Verify.Committed = co.headFacts
+	if o.Verify.Base != "" {
+		co.Verify.Committed = committedFacts(ctx, o.Verify, o.Verify.Base)
 	}
 	var err error
 	if mirrorJSON != "" {
@@ -103,7 +106,7 @@ func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (check
 		}
 	}
 	if co.mirror.isConflicted || o.isMirrorUnread {
-		co.Lock.Request = withAllEntries(o.Lock.Request, co.mirror.file)
+		co.Verify.Request = withAllEntries(o.Verify.Request, co.mirror.file)
 	}
 	if co.record, err = readRecord(co); err != nil {
 		return checkout{}, err
@@ -139,8 +142,8 @@ func committedFacts(ctx context.Context, o verifier.Options, revision string) fu
 // files returns the facts and mirror_json of the checkout as pin.Files. The caller adds the records, lists and .terraform.lock.hcl files.
 func (co checkout) files() pin.Files {
 	return pin.Files{
-		Tool: co.Lock.Request.Tool, Facts: co.facts, MirrorJSON: co.mirror.file, MirrorDir: path.Dir(co.mirror.name),
-		IsHandWritten: co.mirror.path == "",
+		Tool: co.Verify.Request.Tool, Facts: co.facts, MirrorJSON: co.mirror.file, MirrorDir: path.Dir(co.mirror.name),
+		IsHandWritten: co.isHandWritten(),
 	}
 }
 
@@ -148,14 +151,14 @@ func (co checkout) files() pin.Files {
 // those of the given consumers.
 func (co checkout) history(consumers []*pin.Consumer) history.Reader {
 	return history.NewReader(history.Workspace{
-		Lockfile: co.Lock.Lockfile, Extension: co.Lock.Extension, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Consumers: consumers,
-		MovesSince: co.movesSince, Trees: co.trees,
+		Lockfile: co.Verify.Lockfile, Extension: co.Verify.Extension, Tool: co.Verify.Request.Tool, MirrorJSON: co.mirror.name,
+		Consumers: consumers, MovesSince: co.movesSince, Trees: co.trees,
 	}, co.optional)
 }
 
 // relative returns a path relative to the workspace, with slashes. Links inside the workspace stay as they are.
 func (co checkout) relative(name string) string {
-	top, _ := filepath.Abs(filepath.Dir(co.Lock.Lockfile))
+	top, _ := filepath.Abs(filepath.Dir(co.Verify.Lockfile))
 	name, _ = filepath.Abs(name)
 	if rel, err := filepath.Rel(co.dir, name); err == nil && filepath.IsLocal(rel) {
 		return filepath.ToSlash(rel)

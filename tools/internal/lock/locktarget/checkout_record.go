@@ -26,7 +26,7 @@ type recordFile struct {
 // would otherwise undo its upgrades.
 func readRecord(co checkout) (recordFile, error) {
 	r := recordFile{storedFacts: co.facts}
-	switch name := co.Lock.Request.MirrorJSON; name {
+	switch name := co.Verify.Request.MirrorJSON; name {
 	case "":
 	case co.mirror.name:
 		r.mirrorFile = co.mirror
@@ -46,9 +46,9 @@ func readRecord(co checkout) (recordFile, error) {
 			r.mirrorFile = mirrorFile{path: co.abs(name), name: name, text: text, file: file}
 		}
 	}
-	r.inUse = pin.RecordInUse(co.obeyed(r.file.Record), co.Lock.Request, co.facts)
+	r.inUse = pin.RecordInUse(co.obeyed(r.file.Record), co.Verify.Request, co.facts)
 	if co.hasFacts {
-		r.stray = pin.StrayKeys(r.file.Record, co.Lock.Request.Tool)
+		r.stray = pin.StrayKeys(r.file.Record, co.Verify.Request.Tool)
 	}
 	return r, nil
 }
@@ -70,7 +70,7 @@ func recordAfter(g gathered, c choice, verified fact.Facts) fact.Decisions {
 	facts := factsAfter(g, c, verified)
 	record := fact.Decisions{}
 	maps.Copy(record, g.record.inUse)
-	maps.Copy(record, pin.RecordOf(facts, g.Lock.Request.Tool))
+	maps.Copy(record, pin.RecordOf(facts, g.Verify.Request.Tool))
 	maps.Copy(record, c.Commits)
 	return pin.RecordInUse(g.obeyed(record), c.manifest, facts)
 }

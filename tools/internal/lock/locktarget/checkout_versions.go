@@ -41,9 +41,9 @@ type versionsFile struct {
 // newVersionsFiles returns a cache that has read the locked.tfversions beside mirror_json. Without a mirror_json, it never reads a file.
 func newVersionsFiles(ctx context.Context, co checkout) *versionsFiles {
 	v := &versionsFiles{byDir: map[string]*versionsFile{}, book: tfversions.Book{}}
-	if co.mirror.path != "" {
+	if !co.isHandWritten() {
 		v.read = func(dir string) *versionsFile { return readVersionsFile(ctx, co, path.Join(dir, tfversions.FileName)) }
-		v.former = former.NewConversion(co.files(), pin.EntriesOf(co.Lock.Request, co.facts), co.dir)
+		v.former = former.NewConversion(co.files(), pin.EntriesOf(co.Verify.Request, co.facts), co.dir)
 		v.load(path.Dir(co.mirror.name))
 	}
 	return v
@@ -121,7 +121,7 @@ func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFi
 		f.err = fmt.Errorf("%s: %w: it is a symbolic link, but each directory has its own versions. Replace it with a copy",
 			name, tfversions.ErrInvalid)
 	} else if err == nil {
-		f.file, f.err = tfversions.Parse(name, text, co.Lock.Request.Tool)
+		f.file, f.err = tfversions.Parse(name, text, co.Verify.Request.Tool)
 	}
 	if f.isConflicted = errors.Is(f.err, tfversions.ErrConflict); f.isConflicted {
 		f.file, f.err = mergeVersionsFile(ctx, co, name, text)
@@ -134,7 +134,7 @@ func readVersionsFile(ctx context.Context, co checkout, name string) *versionsFi
 func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byte) (tfversions.File, error) {
 	conflict := git.FindConflict(text)
 	texts := []string{"", string(conflict.Ours), string(conflict.Theirs)}
-	repo, lockfileInRepo, _ := git.Find(co.Lock.Lockfile)
+	repo, lockfileInRepo, _ := git.Find(co.Verify.Lockfile)
 	if repo != nil {
 		c := conflictedLock{co, repo.WorkTree(co.dir), name}
 		texts[0], _ = c.read(ctx, ":1")
@@ -144,9 +144,9 @@ func mergeVersionsFile(ctx context.Context, co checkout, name string, text []byt
 			texts[1], texts[2] = ours, theirs
 		}
 	}
-	base, _ := tfversions.Parse(name, []byte(texts[0]), co.Lock.Request.Tool) // both sides may have added the file
-	ours, errOurs := tfversions.Parse(name, []byte(texts[1]), co.Lock.Request.Tool)
-	theirs, errTheirs := tfversions.Parse(name, []byte(texts[2]), co.Lock.Request.Tool)
+	base, _ := tfversions.Parse(name, []byte(texts[0]), co.Verify.Request.Tool) // both sides may have added the file
+	ours, errOurs := tfversions.Parse(name, []byte(texts[1]), co.Verify.Request.Tool)
+	theirs, errTheirs := tfversions.Parse(name, []byte(texts[2]), co.Verify.Request.Tool)
 	if errOurs != nil || errTheirs != nil {
 		return nil, fmt.Errorf("%s:%d: %w; keep the versions that you want, and run this command again",
 			name, conflict.Line, tfversions.ErrConflict)

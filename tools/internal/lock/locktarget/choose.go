@@ -162,5 +162,5 @@ func hasIncompleteConsumer(plan *pin.Plan) bool {
 
 // writesLock reports whether the run must update a consumer's .terraform.lock.hcl, because lock_files asks for it or the file is stale.
 func (c choice) writesLock(consumer *pin.Consumer) bool {
-	return consumer.Lock.IsWritten || slices.Contains(c.staleLocks, consumer)
+	return consumer.DependencyLock.IsWritten || slices.Contains(c.staleLocks, consumer)
 }

@@ -190,7 +190,7 @@ func (c roleChooser) cannotHaveFile(dir string) bool {
 // edits returns the locked.tfversions files to create, change and delete, in that order, so that a killed run loses no record. A file keeps
 // its merge conflict while an unreadable directory leaves the choice between the sides open.
 func (p placement) edits(g gathered) []versionsEdit {
-	tool := g.Lock.Request.Tool
+	tool := g.Verify.Request.Tool
 	var created, changed, deleted []versionsEdit
 	for _, dir := range slices.Sorted(maps.Keys(p.files)) {
 		stored, next := cmp.Or(g.records.files[dir], &versionsFile{}), p.files[dir]

@@ -151,7 +151,7 @@ func excuseUnused(report *verifier.Report, g gathered, c choice) {
 		if g.writes {
 			return true
 		}
-		committed, _ := g.Lock.Committed() // verifying has reported the error
+		committed, _ := g.Verify.Committed() // verifying has reported the error
 		for key, value := range g.record.storedFacts {
 			if about := fact.ParseKey(key); module.Shown(about.Source) == row.Source && !fact.Same(committed[key], value) {
 				if about.Version == row.Version || about.Version == "" && about.Topic != fact.SelectionTopic {

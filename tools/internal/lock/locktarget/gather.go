@@ -46,12 +46,12 @@ var errUnpredictable = errors.New("--dry-run cannot read a BUILD file with a mer
 // in their generated lists, and writes those files. A dry run fails at such a conflict.
 func loadRules(ctx context.Context, co checkout, o buildfiles.Options) (rules, error) {
 	o.Dir = co.dir
-	o.Tool = co.Lock.Request.Tool
+	o.Tool = co.Verify.Request.Tool
 	o.MirrorJSON = co.mirror.name
-	o.HasOtherMirrorJSON = len(co.Lock.Request.OtherMirrorJSON) > 0
+	o.HasOtherMirrorJSON = len(co.Verify.Request.OtherMirrorJSON) > 0
 	o.Unabridged = co.Unabridged
-	o.IsToolLocal = co.Lock.Request.LocalTool != ""
-	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request, co.facts) })
+	o.IsToolLocal = co.Verify.Request.LocalTool != ""
+	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Verify.Request, co.facts) })
 	var r rules
 	for {
 		w, err := buildfiles.Load(ctx, o)
@@ -142,9 +142,9 @@ func movesSince(g gathered) func(inventory []byte) pin.Moves {
 func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgrade) (g gathered, err error) {
 	co.movesSince = movesSince(gathered{checkout: co, rules: r, scope: s})
 	g = gathered{checkout: co, rules: r, scope: s, warnings: slices.Concat(r.warnings, s.warnings)}
-	request := co.Lock.Request
+	request := co.Verify.Request
 	g.input = pin.Input{
-		Upgrade: upgrade, Dir: co.dir, Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "", Deleted: co.Deleted,
+		Upgrade: upgrade, Dir: co.dir, Manifest: request, HasFacts: co.hasFacts, HandWritten: co.isHandWritten(), Deleted: co.Deleted,
 		Units: r.units.Deployed, HasUnread: r.hasUnread, UnknownSources: r.units.UnknownSources,
 	}
 	if r.tree != nil && !g.input.HandWritten {
@@ -197,11 +197,11 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 
 // newCatalog returns a pin.Catalog that answers from the stored facts. It sends no request unless the caller sets its Source.
 func newCatalog(g gathered) *pin.Catalog {
-	catalog := pin.NewCatalog(g.Lock.Request.Tool, g.facts)
+	catalog := pin.NewCatalog(g.Verify.Request.Tool, g.facts)
 	catalog.Evidence = history.Evidence(g.input.Merge, g.facts)
-	catalog.Step, catalog.Texts = g.Lock.Step, g.texts
+	catalog.Step, catalog.Texts = g.Verify.Step, g.texts
 	catalog.Committed = func() fact.Facts {
-		facts, _ := g.Lock.Committed() // verifying reports the error
+		facts, _ := g.Verify.Committed() // verifying reports the error
 		return facts
 	}
 	return catalog

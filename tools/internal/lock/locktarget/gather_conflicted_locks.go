@@ -32,7 +32,7 @@ func resolveLockFiles(ctx context.Context, co checkout, consumers []*pin.Consume
 		if git.FindConflict([]byte(text)) == nil {
 			continue
 		}
-		repo, _, err := git.Find(co.Lock.Lockfile)
+		repo, _, err := git.Find(co.Verify.Lockfile)
 		if repo == nil {
 			return nil, err
 		}
@@ -43,7 +43,7 @@ func resolveLockFiles(ctx context.Context, co checkout, consumers []*pin.Consume
 		if _, err := fsutil.Update(co.abs(name), merged); err != nil {
 			return nil, err
 		}
-		co.Lock.Notice("merged both sides of the conflict in " + name)
+		co.Verify.Notice("merged both sides of the conflict in " + name)
 		names = append(names, name)
 	}
 	return names, nil
@@ -81,7 +81,7 @@ func (c conflictedLock) merge(ctx context.Context, text string) (merged []byte, 
 	if !hasOurs || !hasTheirs || !c.isAsGitLeftIt(ctx, text, base, ours, theirs) {
 		return nil, false
 	}
-	tool := c.co.Lock.Request.Tool
+	tool := c.co.Verify.Request.Tool
 	var locks []*lockfile.DependencyLock
 	for _, side := range []string{base, ours, theirs} {
 		lock, err := lockfile.ParseDependencyLock(c.name, []byte(side), tool)

@@ -28,7 +28,7 @@ import (
 // It returns nil in a check, which must have the same verdict in every checkout: only a writing run and its forecast read .terraform. It
 // also returns nil for hand-written requirements, and for an absolute TF_DATA_DIR, which all directories share.
 func installedModules(ctx context.Context, g gathered) map[string][]pin.InstalledModule {
-	if !g.writes && !g.isForecast || g.input.HandWritten || filepath.IsAbs(g.Lock.DataDir) {
+	if !g.writes && !g.isForecast || g.input.HandWritten || filepath.IsAbs(g.Verify.DataDir) {
 		return nil
 	}
 	var unlocked []*pin.Consumer
@@ -42,7 +42,7 @@ func installedModules(ctx context.Context, g gathered) map[string][]pin.Installe
 	// A module in a unit's directory runs in Terragrunt's copy, so only the unit is searched.
 	unlocked = slices.DeleteFunc(unlocked, func(c *pin.Consumer) bool { return hasUnit[c.LockDir()] && !c.IsUnit() })
 	found := parallel.Map(runtime.GOMAXPROCS(0), unlocked, func(c *pin.Consumer) []pin.InstalledModule {
-		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Lock.DataDir), g.Lock.Request.Tool)
+		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Verify.DataDir), g.Verify.Request.Tool)
 	})
 	byDir := map[string][]pin.InstalledModule{}
 	for i, c := range unlocked {
@@ -60,7 +60,7 @@ func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 	local := slices.IndexFunc(c.Config.Local, func(call config.Call) bool { return call.Address == "" })
 	switch {
 	case remote >= 0:
-		copies = copiesOfRemote(c.Config.Calls[remote].Source, g.Lock.Request.Tool)
+		copies = copiesOfRemote(c.Config.Calls[remote].Source, g.Verify.Request.Tool)
 	case local >= 0:
 		source := g.abs(c.CalledDir(c.Config.Local[local], g.input.Now.MirrorDir))
 		if copies = copiesOfLocal(source); source != dir && c.Unit.Stack == "" {

@@ -19,8 +19,8 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	if err != nil {
 		return gathered{}, err
 	}
-	required := parseRequirements(co, o.Requirements, o.Lock.DependencyLocks)
-	if o.MirrorJSON == "" {
+	required := parseRequirements(co, o.Requirements, o.Verify.DependencyLocks)
+	if o.isHandWritten() {
 		for _, name := range required.lockFiles {
 			required.paths = append(required.paths, filepath.Dir(name))
 		}
@@ -65,12 +65,12 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 // mirror_json, this one reads at most the tree.
 func rulesForLock(ctx context.Context, co checkout, required requirements) (r rules, err error) {
 	hasPatterns, relative := len(required.patterns) > 0, required.inWorkspace(co)
-	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
+	if other := co.Verify.Request.MirrorJSON; other != "" && co.isHandWritten() {
 		// The locked versions belong to the lock target that writes that file. The manifest lacks the file's entries if it has a conflict.
 		text, _ := mirrorjson.Read(co.abs(other))
 		r.hasUnread = git.FindConflict(text) != nil
 		if hasPatterns {
-			o := buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool, OnlyFor: &relative}
+			o := buildtree.Options{Dir: co.dir, Tool: co.Verify.Request.Tool, OnlyFor: &relative}
 			r.tree, err = buildtree.Load(ctx, o, &buildtree.Findings{})
 			if err != nil {
 				return r, err
@@ -94,7 +94,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	if hasPatterns { // warn of a misspelled directive, which excludes no directory
 		r.warnings = append(r.warnings, w.Errors...)
 	}
-	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
+	if !co.isHandWritten() { // only a generated mirror follows Terragrunt's sources
 		w.Warnings = nil // the walk's warnings are about targets, which only sync generates
 		if r.units, err = readUnits(ctx, co, r.tree, required, &w.Findings); err != nil {
 			return r, err
@@ -115,7 +115,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 // withProblems returns r with a warning for each problem in reading BUILD files, and with hasUnread set if there is any, which prevents
 // pruning. Without a generated mirror_json nothing is pruned anyway, so r stays as it is.
 func (r rules) withProblems(co checkout, problems []string) rules {
-	if co.mirror.path == "" {
+	if co.isHandWritten() {
 		return r
 	}
 	for _, problem := range problems {

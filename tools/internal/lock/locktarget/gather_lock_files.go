@@ -75,7 +75,7 @@ func readSourceLocks(ctx context.Context, co checkout, s scope) error {
 	}
 	untracked, err := lockfile.Untracked(ctx, co.dir, slices.Collect(maps.Keys(units)))
 	for file := range units {
-		if lock, err := lockfile.ReadDependencyLock(file, co.Lock.Request.Tool); err == nil && !untracked[file] {
+		if lock, err := lockfile.ReadDependencyLock(file, co.Verify.Request.Tool); err == nil && !untracked[file] {
 			for _, c := range units[file] {
 				s.locks[c].InSource = lock.VersionsFor(c.Config.Constraints)
 			}
@@ -91,7 +91,7 @@ func overrulingSourceLocks(plan *pin.Plan) (warnings []string) {
 	for _, c := range plan.Consumers {
 		dir := c.SourceDir(plan.Now.MirrorDir)
 		for _, use := range plan.Versions[c] {
-			runs := cmp.Or(plan.Versions[byDir[dir]].Find(use.Source, "").Version, c.Lock.InSource[use.Source])
+			runs := cmp.Or(plan.Versions[byDir[dir]].Find(use.Source, "").Version, c.DependencyLock.InSource[use.Source])
 			if c.RunsLockOfSource(use.Source) && use.Version != runs {
 				cause := fmt.Sprintf("%s has %s %s", path.Join(dir, lockFile), pin.Short(use.Source, plan.Now.Tool), runs)
 				units[cause] = append(units[cause], c.LockDir())
@@ -115,7 +115,7 @@ func hasLostMark(ctx context.Context, co checkout, c *pin.Consumer, text []byte,
 }
 
 // discardLock marks a consumer's .terraform.lock.hcl as a generated file that has lost its mark, and clears the versions read from it.
-func discardLock(c *pin.Consumer, lock *pin.Lock) {
+func discardLock(c *pin.Consumer, lock *pin.DependencyLock) {
 	lock.HasLostMark = true
 	clear(c.Config.Locked)
 }
@@ -157,7 +157,7 @@ func (l lockFiles) warnings() (warnings []string) {
 
 // restoreMarks rewrites each generated .terraform.lock.hcl that has lost its first line, so that it selects no version in any checkout.
 func (l lockFiles) restoreMarks(co checkout) error {
-	tool := co.Lock.Request.Tool
+	tool := co.Verify.Request.Tool
 	for _, name := range l.unmarked {
 		lock, err := lockfile.ReadDependencyLock(co.abs(name), tool)
 		if err != nil {
@@ -175,10 +175,10 @@ func (l lockFiles) restoreMarks(co checkout) error {
 // through a link, which cannot be rewritten.
 func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Consumer) {
 	for _, c := range plan.Consumers {
-		if c.IsRoot || !c.IsValid() || len(c.Config.Locked) == 0 || c.Lock.IsUntracked || c.Lock.IsLinked || c.Unit != nil {
+		if c.IsRoot || !c.IsValid() || len(c.Config.Locked) == 0 || c.DependencyLock.IsUntracked || c.DependencyLock.IsLinked || c.Unit != nil {
 			continue
 		}
-		lock, err := lockfile.ReadDependencyLock(co.lockFileOf(c), co.Lock.Request.Tool)
+		lock, err := lockfile.ReadDependencyLock(co.lockFileOf(c), co.Verify.Request.Tool)
 		if err != nil {
 			continue // reading the directory has reported it
 		}
@@ -196,7 +196,7 @@ func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Consumer) {
 // for one directory would drop the providers of the others, and change their versions.
 func (l lockFiles) checkLinks(co checkout, stale []*pin.Consumer) error {
 	for _, c := range stale {
-		if c.Lock.IsLinked {
+		if c.DependencyLock.IsLinked {
 			return fmt.Errorf("%s needs other versions in its %s, but these directories share that file through a symbolic link: %s. "+
 				"Replace each link with a copy of the file, and run this command again",
 				c.LockDir(), lockFile, strings.Join(l.users[fsutil.Canonical(co.lockFileOf(c))], ", "))

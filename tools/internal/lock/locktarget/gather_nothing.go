@@ -28,14 +28,14 @@ var ErrWritesUnreadFile = errors.New("this target writes a file that tf.download
 // checkReadsSomething fails if the lock target is misconfigured so that the directories' requirements cannot reach the extension: it writes
 // a mirror_json that tf.download does not read, its patterns match nothing, or it writes no mirror_json although the workspace needs one.
 func checkReadsSomething(ctx context.Context, g gathered) error {
-	if g.mirror.path != "" {
+	if !g.isHandWritten() {
 		return cmp.Or(checkFileIsRead(g), checkPatternsMatch(g))
 	}
-	request := g.Lock.Request
-	if request.MirrorJSON == "" || !g.isMirrorUnread && isHandWritten(g.abs(request.MirrorJSON)) {
+	request := g.Verify.Request
+	if request.MirrorJSON == "" || !g.isMirrorUnread && isHandWrittenFile(g.abs(request.MirrorJSON)) {
 		return nil
 	}
-	text, _ := mirrorjson.Read(g.abs(request.MirrorJSON)) // isHandWritten is true for a file that cannot be parsed
+	text, _ := mirrorjson.Read(g.abs(request.MirrorJSON)) // isHandWrittenFile is true for a file that cannot be parsed
 	file, _ := mirrorjson.Parse(text)
 	isGenerated := file.IsGenerated() || g.isMirrorUnread
 	switch {
@@ -53,7 +53,7 @@ func checkReadsSomething(ctx context.Context, g gathered) error {
 // checkFileIsRead fails if the lock target writes another mirror_json than the extension reads. That happens if MODULE.bazel does not name
 // the target's file, so that the extension reads the default one.
 func checkFileIsRead(g gathered) error {
-	request, name := g.Lock.Request, g.mirror.name
+	request, name := g.Verify.Request, g.mirror.name
 	isOfLocalModule := func(file string) bool {
 		top, isBelow := strings.CutSuffix(name, "/"+file)
 		return isBelow && fsutil.Exists(g.abs(top+"/MODULE.bazel"))
@@ -83,7 +83,7 @@ func checkPatternsMatch(g gathered) error {
 // locksUnlisted reports whether MODULE.bazel.lock has a package of a provider that the manifest does not list, or of any module although
 // the manifest lists none. Modules are not compared one by one, because only the facts name the nested ones.
 func locksUnlisted(g gathered) bool {
-	listed := providerVersions(pin.EntriesOf(g.Lock.Request, nil))
+	listed := providerVersions(pin.EntriesOf(g.Verify.Request, nil))
 	return slices.ContainsFunc(slices.Collect(maps.Keys(g.facts)), func(key string) bool {
 		switch about := fact.ParseKey(key); {
 		case about.Topic != fact.PackageTopic:
@@ -91,13 +91,13 @@ func locksUnlisted(g gathered) bool {
 		case about.Subject == fact.OfProvider:
 			return listed[about.Source] == nil
 		default:
-			return about.Subject == fact.OfModule && len(g.Lock.Request.Modules) == 0
+			return about.Subject == fact.OfModule && len(g.Verify.Request.Modules) == 0
 		}
 	})
 }
 
 // hasDirectories reports whether the workspace has any Terraform module or Terragrunt unit. It is true if the workspace cannot be read.
 func hasDirectories(ctx context.Context, co checkout) bool {
-	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Verify.Request.Tool}, &buildtree.Findings{})
 	return err != nil || len(tree.Configured) > 0 || tgunits.Exist(tree)
 }

@@ -34,7 +34,7 @@ func overrideWarnings(g gathered) (warnings []string) {
 		return dirs
 	})
 	for name := range g.rules.tree.Ignored {
-		if filekind.IsOverride(path.Base(name), g.Lock.Request.Tool) && isRead()[path.Dir(name)] && changesRequirement(g.checkout, name) {
+		if filekind.IsOverride(path.Base(name), g.Verify.Request.Tool) && isRead()[path.Dir(name)] && changesRequirement(g.checkout, name) {
 			warnings = append(warnings, name+" is ignored by Git, and changes which providers or modules are required. "+consequence)
 		}
 	}
@@ -45,7 +45,8 @@ func overrideWarnings(g gathered) (warnings []string) {
 // changesRequirement reports whether the override file name changes the provider constraints or remote module calls of its directory.
 func changesRequirement(co checkout, name string) bool {
 	with := config.Job{Dir: co.abs(path.Dir(name)), Options: config.Options{
-		Tool: co.Lock.Request.Tool, Base: co.dir, Install: config.InstallNothing, Remote: func(config.RemoteCall) *config.Remote { return nil },
+		Tool: co.Verify.Request.Tool, Base: co.dir, Install: config.InstallNothing,
+		Remote: func(config.RemoteCall) *config.Remote { return nil },
 	}}
 	without := with
 	without.Options.SkipsOverride = func(file string) bool { return file == co.abs(name) }

@@ -125,7 +125,7 @@ func (co checkout) hasConfiguration(dir string) bool {
 // addRecords puts the working tree's records into files.Book, with moves applied and the former format converted. It also sets g.records
 // and g.input.Gone. It fails if a directory's own locked.tfversions has no code beside it, unless --deleted names the directory.
 func (g *gathered) addRecords(files *pin.Files) error {
-	if g.mirror.path == "" {
+	if g.isHandWritten() {
 		return nil
 	}
 	stored, book, gone, err := findRecords(*g, g.input.Absent)
@@ -133,7 +133,7 @@ func (g *gathered) addRecords(files *pin.Files) error {
 		return err
 	}
 	g.records, files.Book = stored, files.Moves.Apply(book)
-	former.NewConversion(*files, pin.EntriesOf(g.Lock.Request, g.facts), g.dir).Complete(files, g.scope.consumers)
+	former.NewConversion(*files, pin.EntriesOf(g.Verify.Request, g.facts), g.dir).Complete(files, g.scope.consumers)
 	isRead := readDirectories(*g)
 	for dir := range files.Converted {
 		gone[dir] = !isRead[dir] && !g.input.Absent[dir] && !g.hasConfiguration(dir)

@@ -46,7 +46,7 @@ func parseRequirements(co checkout, paths, lockFiles []string) (r requirements) 
 			r.lockFiles = append(r.lockFiles, name)
 		}
 	}
-	if co.mirror.path == "" {
+	if co.isHandWritten() {
 		r.patterns = r.lockPatterns
 	}
 	return r
@@ -68,7 +68,7 @@ type scope struct {
 }
 
 // locksOf describes each consumer's .terraform.lock.hcl, such as whether Git tracks it and whether the lock target writes it.
-type locksOf map[*pin.Consumer]*pin.Lock
+type locksOf map[*pin.Consumer]*pin.DependencyLock
 
 // reach says how the requirements of the lock target lead to a directory.
 type reach int
@@ -94,11 +94,11 @@ func findScope(ctx context.Context, co checkout, r rules, cmd command, required 
 	}
 	byDir := directoriesOf(s.consumers)
 	s.consumers = append(s.consumers, r.units.Consumers...)
-	if co.mirror.path != "" {
+	if !co.isHandWritten() {
 		s.patterns = required.patterns
 	}
 	for _, c := range s.consumers {
-		lock := c.Lock
+		lock := c.DependencyLock
 		s.locks[c] = &lock
 	}
 	for _, d := range matched {
@@ -184,7 +184,7 @@ func managedConsumers(co checkout, r rules, cmd command, paths []string, matched
 func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string, matched []*buildtree.Directory) ([]*pin.Consumer, error) {
 	byDir := directoriesOf(managed)
 	o := config.Options{
-		Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Lock.DataDir, Tests: true,
+		Tool: co.Verify.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Verify.DataDir, Tests: true,
 		Remote: co.remote(), Built: r.built(), SkipsOverride: co.skipsOverride(r.tree),
 		Leftovers: r.units.Leftovers,
 	}
@@ -205,7 +205,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string
 		}
 	}
 	listed, err := config.Jobs(others, o)
-	if err != nil && co.mirror.path != "" {
+	if err != nil && !co.isHandWritten() {
 		return nil, err
 	}
 	firstListed := len(jobs)
@@ -220,7 +220,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string
 		if i >= firstListed {
 			how = byPath
 		}
-		consumers = append(consumers, pin.NewDirectory(dir, read, pin.Rule{}, r.scopeOf(co, dir, "", read, how), pin.Lock{}))
+		consumers = append(consumers, pin.NewDirectory(dir, read, pin.Rule{}, r.scopeOf(co, dir, "", read, how), pin.DependencyLock{}))
 	}
 	return consumers, nil
 }
@@ -228,7 +228,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string
 // scopeOf returns how the lock target covers dir. label is empty if sync does not manage the directory. Under a pattern, such a directory
 // gets IsRootless unless it is deployed, as sync would decide, so that both commands choose the same versions.
 func (r rules) scopeOf(co checkout, dir, label string, read *config.Directory, how reach) pin.Scope {
-	s := pin.Scope{Gathered: how != unreached, IsMatched: how == byPattern && co.mirror.path != ""}
+	s := pin.Scope{Gathered: how != unreached, IsMatched: how == byPattern && !co.isHandWritten()}
 	s.CopiesFrom = r.units.CopiesFrom[pin.LockDirOf(dir)]
 	if label == "" {
 		s.Unmanaged = r.unmanaged[dir]

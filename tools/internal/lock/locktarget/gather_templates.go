@@ -17,7 +17,7 @@ import (
 // templateReader returns a function that reads the text of a locked remote template of a Terragrunt stack. The function uses Bazel's
 // repository caches before it downloads the package.
 func (co checkout) templateReader(ctx context.Context) func(fact.Module, string) (*fact.Template, error) {
-	shelf := module.Shelf{Tool: co.Lock.Request.Tool, Facts: co.facts, Source: co.Lock.Source}
+	shelf := module.Shelf{Tool: co.Verify.Request.Tool, Facts: co.facts, Source: co.Verify.Source}
 	shelf.Cached = func(sha256 string) []string {
 		return bazel.CachedArchives(co.Executable, bazelrc.Read(co.dir, "", func(string) {}).RepositoryCaches(), sha256)
 	}

@@ -17,9 +17,9 @@ import (
 
 // readUnits reads the Terragrunt units that a directive enables and, if the run maintains a mirror_json, those under the required patterns.
 func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
-	o := tgunits.Options{Book: co.versions.roughBook(), Remote: co.remote(), SkipsTests: mayIgnoreTests(co.Lock.Request)}
+	o := tgunits.Options{Book: co.versions.roughBook(), Remote: co.remote(), SkipsTests: mayIgnoreTests(co.Verify.Request)}
 	o.Templates, o.ReadTemplate = co.templates, co.templateReader(ctx)
-	if co.mirror.path != "" {
+	if !co.isHandWritten() {
 		o.Patterns = required.patterns
 	}
 	return tgunits.Read(ctx, t, o, f)
@@ -55,8 +55,8 @@ func markUnitLocks(co checkout, locks locksOf, units []*pin.Consumer, modules ma
 // unreachedUnits returns a warning if --upgrade is run by a lock target without mirror_json, in a workspace with Terragrunt units and a
 // generated mirror_json. Such a target upgrades no unit. It is what sync leaves in a workspace that has only units.
 func unreachedUnits(ctx context.Context, g gathered) []string {
-	name := g.Lock.Request.MirrorJSON
-	if g.mirror.path != "" || name == "" || !g.input.Upgrade.IsRequested() {
+	name := g.Verify.Request.MirrorJSON
+	if !g.isHandWritten() || name == "" || !g.input.Upgrade.IsRequested() {
 		return nil
 	}
 	text, _ := mirrorjson.Read(g.abs(name)) // the extension has reported an invalid file
@@ -85,6 +85,6 @@ func withUnitEntries(ofRoots map[string][]string, plan *pin.Plan) map[string][]s
 
 // hasUnits reports whether a workspace has Terragrunt units.
 func hasUnits(ctx context.Context, co checkout) bool {
-	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+	tree, err := buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Verify.Request.Tool}, &buildtree.Findings{})
 	return err == nil && tgunits.Exist(tree)
 }

@@ -15,7 +15,7 @@ import (
 // The directory is a separate consumer because the module's plain init does not read it. Its constraints must not change a deployed
 // version, and `init -lockfile=readonly` would reject its providers in the module's .terraform.lock.hcl.
 func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (consumers []*pin.Consumer) {
-	if co.mirror.path == "" || len(matched) == 0 {
+	if co.isHandWritten() || len(matched) == 0 {
 		return nil
 	}
 	var jobs []config.Job
@@ -25,7 +25,7 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 			continue
 		}
 		jobs = append(jobs, config.Job{Dir: co.abs(d.Path), Options: config.Options{
-			Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), TestsOf: co.abs(tested.Path),
+			Tool: co.Verify.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), TestsOf: co.abs(tested.Path),
 			Remote: co.remote(), Built: r.built(), Install: config.InstallNothing,
 		}})
 	}
@@ -35,7 +35,7 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 		}
 		dir := co.relative(jobs[i].Dir)
 		isIgnored := r.tree.IsIgnored(path.Join(dir, lockFile))
-		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored}
+		lock := pin.DependencyLock{IsIgnored: isIgnored, IsUntracked: isIgnored}
 		consumers = append(consumers, pin.NewDirectory(dir, read, pin.Rule{}, r.scopeOf(co, dir, "", read, byPattern), lock))
 	}
 	return consumers

@@ -35,11 +35,14 @@ type LockOptions struct {
 	listsReleases bool // a view also lists each directory's Terraform release, for which it reads every version file
 }
 
+// isHandWritten is checkout.isHandWritten before the checkout is read.
+func (o LockOptions) isHandWritten() bool { return o.MirrorJSON == "" }
+
 // Lock runs the lock target. It chooses and verifies the versions of all directories, writes the files that record them, and returns a
 // report. A check or a dry run only compares those files. In BUILD files, it edits only the lists that have versions already.
 func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*LockReport, error) {
 	o.optional = optional
-	release, err := o.reserve(ctx, o.MirrorJSON, o.Lock.Mode == verifier.Write)
+	release, err := o.reserve(ctx, o.MirrorJSON, o.Verify.Mode == verifier.Write)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +56,7 @@ func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*Loc
 // lockReserved performs one run of the lock target: it gathers, chooses, verifies, compares and, except in a check or a dry run, writes.
 // The caller must have called reserve.
 func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
-	writes := o.Lock.Mode == verifier.Write
+	writes := o.Verify.Mode == verifier.Write
 	g, err := gatherForLock(ctx, o, writes)
 	if err != nil {
 		return nil, err
@@ -107,7 +110,7 @@ func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 func (o LockOptions) newCatalog(g gathered) *pin.Catalog {
 	catalog := newCatalog(g)
 	catalog.OnlyDeclared = g.input.HandWritten
-	catalog.Source = o.Lock.Source
+	catalog.Source = o.Verify.Source
 	return catalog
 }
 
@@ -191,13 +194,13 @@ func Outdated(ctx context.Context, optional buildfiles.Targets, o LockOptions) (
 	if err != nil {
 		return nil, err
 	}
-	o.Lock.Step("listing versions")
-	report, err := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
+	o.Verify.Step("listing versions")
+	report, err := outdated.Run(ctx, c.plan, o.Verify.Source, g.dir, o.Verify.Request.MirrorJSON)
 	if err != nil {
 		return nil, err
 	}
 	report.Warnings = distinct(g.warnings, warnings, matchedErrors(c.plan), omittedUnits(g, c.plan), report.Warnings,
-		o.Lock.Source.Warnings())
+		o.Verify.Source.Warnings())
 	return report, context.Cause(ctx)
 }
 

@@ -33,7 +33,7 @@ func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 			name, tag = text[:i], text[i+1:]
 		}
 	}
-	request := o.Lock.Request
+	request := o.Verify.Request
 	typed, _ := module.ParseSource(name, request.Tool) // zero for a short name
 	var meant, flags []string
 	hasTag := false
@@ -75,7 +75,7 @@ var errNamedTwice = errors.New("another --upgrade names the same source")
 
 // quietly returns the options with notices turned off, so that reading the checkout again does not repeat them.
 func (o LockOptions) quietly() LockOptions {
-	o.Lock.Notice = func(string) {}
+	o.Verify.Notice = func(string) {}
 	return o
 }
 
@@ -91,9 +91,9 @@ func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, 
 	if err != nil {
 		return nil, g, err
 	}
-	o.Lock.Step("finding edits")
+	o.Verify.Step("finding edits")
 	return pinedit.Find(ctx, pinedit.Request{
-		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Lock.Source, All: o.Upgrade.All, Sources: o.Upgrade.Sources, Tags: o.tags,
+		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Verify.Source, All: o.Upgrade.All, Sources: o.Upgrade.Sources, Tags: o.tags,
 		Deployed: g.rules.units.Deployed, IsAdvice: !o.Edit,
 	}), g, context.Cause(ctx)
 }
@@ -101,12 +101,12 @@ func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, 
 // verifyWanted verifies the packages that the editor's edits would select, and has the editor refuse each edit whose package fails, before
 // any file is changed.
 func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error {
-	request := *g.Lock.Request
+	request := *g.Verify.Request
 	request.Tools = nil
 	if request.Providers, request.Modules = editor.Wanted(); len(request.Providers)+len(request.Modules) == 0 {
 		return nil
 	}
-	job := verifier.Job{Options: g.Lock, Record: g.record.inUse, IsPartial: true, Texts: g.texts}
+	job := verifier.Job{Options: g.Verify, Record: g.record.inUse, IsPartial: true, Texts: g.texts}
 	job.Request, job.DependencyLocks = &request, nil
 	var v verifier.Verifier
 	defer v.Close()
@@ -120,7 +120,7 @@ func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error
 // lockWithEdits runs the lock target for --edit: it rewrites the refs and constraints that prevent the upgrade, locks, and adds the edits
 // to the report. If nothing could be locked, it undoes the edits. A dry run only reports them.
 func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
-	if o.MirrorJSON == "" {
+	if o.isHandWritten() {
 		return nil, errors.New("--edit requires mirror_json in tf.download, because it does not edit the requirements in MODULE.bazel")
 	}
 	editor, g, err := o.findEdits(ctx)
@@ -293,7 +293,7 @@ func (r *LockReport) addRefusal(refusal pinedit.Refusal) {
 func AdviseEdit(ctx context.Context, optional buildfiles.Targets, o LockOptions, report *LockReport, err error) error {
 	o.optional = optional
 	hasPlaces := report != nil && slices.ContainsFunc(report.HeldBack, func(h HeldBack) bool { return len(h.Places) > 0 })
-	if !hasPlaces && !errors.Is(err, pin.ErrImpossibleUpgrade) || o.MirrorJSON == "" || o.Edit {
+	if !hasPlaces && !errors.Is(err, pin.ErrImpossibleUpgrade) || o.isHandWritten() || o.Edit {
 		return err
 	}
 	editor, _, errFinding := o.findEdits(ctx)

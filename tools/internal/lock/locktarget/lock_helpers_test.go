@@ -165,7 +165,7 @@ func (w *workspace) try(changes ...option) (*locktarget.LockReport, error) {
 		change(&o)
 	}
 	o.Source = w.source(&request)
-	target := locktarget.LockOptions{Lock: o.Options}
+	target := locktarget.LockOptions{Verify: o.Options}
 	w.must(target.ParseUpgrades(o.upgrades, nil, nil))
 	return locktarget.Lock(w.t.Context(), targets.Seam{}, target)
 }

@@ -14,19 +14,19 @@ func PrepareLockfile(ctx context.Context, o Options) (warnings []string, err err
 		return nil, err
 	}
 	defer release()
-	if isRepaired, err := lockfile.Repair(ctx, o.Executable, o.Lock.Lockfile); err != nil {
+	if isRepaired, err := lockfile.Repair(ctx, o.Executable, o.Verify.Lockfile); err != nil {
 		return nil, err
 	} else if isRepaired {
-		o.Lock.Notice("repaired MODULE.bazel.lock, which was cut off")
+		o.Verify.Notice("repaired MODULE.bazel.lock, which was cut off")
 	}
-	if !lockfile.HasTheirSide(ctx, o.Lock.Lockfile) {
+	if !lockfile.HasTheirSide(ctx, o.Verify.Lockfile) {
 		return nil, nil
 	}
-	file, err := lockfile.ReadBazel(o.Lock.Lockfile)
+	file, err := lockfile.ReadBazel(o.Verify.Lockfile)
 	if err != nil {
 		return nil, err
 	}
-	merged, unmerged, err := file.MergeOthers(ctx, o.Lock.Extension, lockfile.FirstStep)
+	merged, unmerged, err := file.MergeOthers(ctx, o.Verify.Extension, lockfile.FirstStep)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func PrepareLockfile(ctx context.Context, o Options) (warnings []string, err err
 		return nil, err
 	}
 	if merged != file {
-		o.Lock.Notice("wrote MODULE.bazel.lock with the entries of both sides")
+		o.Verify.Notice("wrote MODULE.bazel.lock with the entries of both sides")
 	}
 	if len(unmerged) > 0 {
 		warnings = append(warnings, lockfile.UnmergedWarning(unmerged))

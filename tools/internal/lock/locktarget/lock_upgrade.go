@@ -28,7 +28,7 @@ import (
 // with an optional ":VERSION", or ":COMMIT" for a Git branch. Patterns are relative to the working directory.
 func (o *LockOptions) ParseUpgrades(upgrades, roots, like []string) error {
 	o.Upgrade.Sources = map[string]string{}
-	top := fsutil.Canonical(filepath.Dir(o.Lock.Lockfile))
+	top := fsutil.Canonical(filepath.Dir(o.Verify.Lockfile))
 	dir, err := filepath.Rel(top, fsutil.Canonical("."))
 	if err != nil || !filepath.IsLocal(dir) {
 		dir = "."
@@ -72,7 +72,7 @@ func (o LockOptions) settlePatterns(consumers []*pin.Consumer, r rules) (pin.Upg
 	widen := func(flag string, patterns []string) []string {
 		all, widened := pin.Widen(patterns, known)
 		for _, pattern := range widened {
-			o.Lock.Notice("using " + shell.Word(flag+"="+pattern) + ", because the root modules are in subdirectories")
+			o.Verify.Notice("using " + shell.Word(flag+"="+pattern) + ", because the root modules are in subdirectories")
 		}
 		return all
 	}
@@ -129,22 +129,22 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 // name the sources of the selected blocks, except Git tags. If there are none and text starts with "module.", it proposes --tree.
 func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.Consumer) (flags []string) {
 	name, _, _ := strings.Cut(text, ":")
-	if source, _ := expandModuleName(text, o.Lock.Request); source != text || isToolOrProvider(name, o.Lock.Request) {
+	if source, _ := expandModuleName(text, o.Verify.Request); source != text || isToolOrProvider(name, o.Verify.Request) {
 		return nil
 	}
-	asProvider, _ := providerNamed(name, o.Lock.Request) // which may not be locked yet
+	asProvider, _ := providerNamed(name, o.Verify.Request) // which may not be locked yet
 	for _, c := range slices.DeleteFunc(slices.Clone(consumers), func(c *pin.Consumer) bool { return c.Config == nil || !u.Selects(c) }) {
 		if len(c.Config.Wants[asProvider]) > 0 {
 			return nil
 		}
 		for _, call := range c.Config.Calls {
-			s, err := module.ParseSource(module.WithoutCommit(call.Source), o.Lock.Request.Tool)
+			s, err := module.ParseSource(module.WithoutCommit(call.Source), o.Verify.Request.Tool)
 			isNamed := !call.IsNested && strings.HasSuffix("."+call.Address, ".module."+strings.TrimPrefix(name, "module."))
 			if err != nil || !isNamed {
 				continue
 			}
 			if isTag := s.IsGit() && s.IsRelease(); !isTag { // naming the source of a tag would accept a moved tag
-				flags = append(flags, "--upgrade="+pin.Short(s.Package, o.Lock.Request.Tool)+text[len(name):])
+				flags = append(flags, "--upgrade="+pin.Short(s.Package, o.Verify.Request.Tool)+text[len(name):])
 			}
 		}
 	}
@@ -167,25 +167,25 @@ func (o *LockOptions) addUpgrade(text string) error {
 			return err
 		}
 	}
-	text, err := expandModuleName(text, o.Lock.Request)
+	text, err := expandModuleName(text, o.Verify.Request)
 	if err != nil {
 		return err
 	}
 	if strings.HasPrefix(text, "module.") && shortName.MatchString(text) {
 		return nil // checkPatterns refuses it, once the blocks have been read
 	}
-	name, version, err := splitUpgrade(text, o.Lock.Request)
+	name, version, err := splitUpgrade(text, o.Verify.Request)
 	if err != nil {
 		return err
 	}
-	if name == "opentofu" && o.Lock.Request.Tool == provider.OpenTofu {
+	if name == "opentofu" && o.Verify.Request.Tool == provider.OpenTofu {
 		name = string(provider.OpenTofu)
 	}
-	isTool := slices.ContainsFunc(o.Lock.Request.Tools, func(t fact.Tool) bool { return t.Name == name })
-	source := moduleSource(name, o.Lock.Request)
-	parsed, _ := module.ParseSource(source, o.Lock.Request.Tool) // zero for a provider
+	isTool := slices.ContainsFunc(o.Verify.Request.Tools, func(t fact.Tool) bool { return t.Name == name })
+	source := moduleSource(name, o.Verify.Request)
+	parsed, _ := module.ParseSource(source, o.Verify.Request.Tool) // zero for a provider
 	switch {
-	case isScoped && isTool && name == string(o.Lock.Request.Tool):
+	case isScoped && isTool && name == string(o.Verify.Request.Tool):
 		return errors.New("--root cannot select its version. To upgrade only some directories, " +
 			"add the release to other_versions of tf.download, name it in their version file, then run: " + hub.LockCommand())
 	case isScoped && isTool:
@@ -199,7 +199,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 			o.named = append(o.named, pin.Requirement{Kind: pin.Module, Source: source})
 		}
 	default:
-		a, err := providerNamed(name, o.Lock.Request)
+		a, err := providerNamed(name, o.Verify.Request)
 		if err != nil {
 			return err
 		}
@@ -208,7 +208,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 			o.named = append(o.named, pin.Requirement{Kind: pin.Provider, Source: source})
 		}
 	}
-	if excluded, _ := o.Lock.Request.Exclusions(); excluded.Has(source, version) { // NewPlan reports an invalid one
+	if excluded, _ := o.Verify.Request.Exclusions(); excluded.Has(source, version) { // NewPlan reports an invalid one
 		return errors.New("exclude_versions of tf.download in MODULE.bazel has this release. Name another one. " +
 			"Or remove it there, which lets every directory upgrade to it")
 	}
@@ -221,7 +221,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 
 // checkNamedProviders fails if --upgrade names a provider that nothing requires, and proposes providers and modules of a similar name.
 func (o LockOptions) checkNamedProviders(c choice) error {
-	tool := o.Lock.Request.Tool
+	tool := o.Verify.Request.Tool
 	mirrored := providerVersions(pin.EntriesOf(c.manifest, nil))
 	for _, r := range o.named {
 		if r.Kind != pin.Provider || mirrored[r.Source] != nil || c.plan.Verifying.HasFailure(r.Source) {
@@ -257,7 +257,7 @@ func modulesNamed(name string, request *fact.Request) (sources []string) {
 func (o LockOptions) unknownModules(rows []verifier.Row) (problems []string) {
 	for _, r := range o.named {
 		isCalled := slices.ContainsFunc(rows, func(row verifier.Row) bool { return row.Source == module.Shown(r.Source) })
-		if r.Kind == pin.Module && !isCalled && o.Lock.Request.HasFacts {
+		if r.Kind == pin.Module && !isCalled && o.Verify.Request.HasFacts {
 			problems = append(problems, fmt.Sprintf("--upgrade=%s: no module has this source", module.Shown(r.Source)))
 		}
 	}

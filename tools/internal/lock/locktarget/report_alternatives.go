@@ -123,7 +123,8 @@ func surpriseOf(c *pin.Consumer, use pin.Use, rule resolution.Rule, replaced []s
 	others := locked.allowedBesides(use)
 	switch {
 	case use.FixedBy != nil: // no command moves it
-	case rule == resolution.ByLockFile && c.Lock.IsUntracked && len(c.Config.Locked) > 0: // otherwise the file is that of a unit's source
+	case rule == resolution.ByLockFile && c.DependencyLock.IsUntracked && len(c.Config.Locked) > 0:
+		// Any other file is that of a unit's source.
 		s.Reason = FromUntrackedFile
 	case rule == resolution.ByLockFile && c.Unit != nil && len(c.Unit.Leftover) > 0:
 		s.Reason = FromUntrackedFile

@@ -29,7 +29,7 @@ func (r *LockReport) compareWithBase(ctx context.Context, o LockOptions, g gathe
 	r.LacksReleases = true // until the comparison has succeeded
 	settings := readModuleFile(g.abs("MODULE.bazel"), r.base.Tool)
 	switch {
-	case !settings.hasReleasesOf(g.Lock.Request):
+	case !settings.hasReleasesOf(g.Verify.Request):
 		r.Notes = append(r.Notes, fmt.Sprintf("To see which directories change their version of %s, "+
 			"write version and other_versions as plain strings, in one tf.download of MODULE.bazel.", r.base.Tool))
 		return nil
@@ -73,16 +73,16 @@ func (r *LockReport) viewOfBase(ctx context.Context, o LockOptions, g gathered, 
 		return nil, err
 	}
 	defer remove()
-	former := readModuleFile(filepath.Join(filepath.Dir(o.Lock.Lockfile), "MODULE.bazel"), o.Lock.Request.Tool)
+	former := readModuleFile(filepath.Join(filepath.Dir(o.Verify.Lockfile), "MODULE.bazel"), o.Verify.Request.Tool)
 	if !slices.Equal(settings.rest, former.rest) {
 		return nil, errors.New("MODULE.bazel has changed in more than tool versions, exclude_versions and comments")
 	}
 	if len(former.releases) < len(toolVersions(r.base.Facts)[string(r.base.Tool)]) {
 		return nil, fmt.Errorf("its MODULE.bazel does not name all locked releases of %s in the tf.download that has version", r.base.Tool)
 	}
-	if len(former.releases) > 0 && settings.hasReleasesOf(o.Lock.Request) {
-		o.Lock.Request.Tools = former.releases
-		o.Lock.Request.ToolVersion = config.AsToolVersion(former.releases[0].Version) // for a range, the base's fact takes precedence
+	if len(former.releases) > 0 && settings.hasReleasesOf(o.Verify.Request) {
+		o.Verify.Request.Tools = former.releases
+		o.Verify.Request.ToolVersion = config.AsToolVersion(former.releases[0].Version) // for a range, the base's fact takes precedence
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // trades memory for time; see BenchmarkSharedSources
 	view, err := ReadView(ctx, o.optional, o)

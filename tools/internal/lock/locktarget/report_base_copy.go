@@ -27,7 +27,7 @@ const (
 // removes it. The options have their own manifest, with the generated lines of mirror, which is the base's mirror_json. They send no
 // request.
 func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorjson.File) (_ LockOptions, remove func(), err error) {
-	base, _ := git.At(filepath.Dir(o.Lock.Lockfile), o.Lock.Base) // cannot fail: its lock file has been read
+	base, _ := git.At(filepath.Dir(o.Verify.Lockfile), o.Verify.Base) // cannot fail: its lock file has been read
 	top, err := fsutil.ScratchDir("tfmirror-base-")
 	if err != nil {
 		return o, nil, err
@@ -43,12 +43,12 @@ func inCopyOfBase(ctx context.Context, o LockOptions, g gathered, mirror mirrorj
 		}
 		return copies
 	}
-	o.Lock.Request, o.texts = withGathered(o.Lock.Request, mirror, nil), g.texts
-	o.MirrorJSON, o.Lock.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Lock.Lockfile)[0]
-	o.Requirements, o.Lock.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Lock.DependencyLocks...)
-	o.Lock.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
+	o.Verify.Request, o.texts = withGathered(o.Verify.Request, mirror, nil), g.texts
+	o.MirrorJSON, o.Verify.Lockfile = inCopy(o.MirrorJSON)[0], inCopy(o.Verify.Lockfile)[0]
+	o.Requirements, o.Verify.DependencyLocks = inCopy(o.Requirements...), inCopy(o.Verify.DependencyLocks...)
+	o.Verify.Base, o.Moves, o.Deleted, o.Prune = "", nil, nil, false
 	o.Upgrade.Roots = nil // the base may lack those directories
-	o.Lock.Source = nil   // the base may name a catalog that has been retired since
+	o.Verify.Source = nil // the base may name a catalog that has been retired since
 	return o, remove, nil
 }
 

@@ -23,7 +23,7 @@ import (
 // hasSeveralReleases reports whether more than one release of Terraform is locked, now or in the base, and both have at least one. With one
 // release on each side, the change of MODULE.bazel already describes every directory.
 func hasSeveralReleases(g gathered, base fact.Facts) bool {
-	had, has := toolVersions(base)[string(g.Lock.Request.Tool)], selectableVersions(g, nil)
+	had, has := toolVersions(base)[string(g.Verify.Request.Tool)], selectableVersions(g, nil)
 	if len(had) == 0 || len(has) == 0 { // as after a switch of tools, and under tf.local
 		return false
 	}
@@ -33,21 +33,21 @@ func hasSeveralReleases(g gathered, base fact.Facts) bool {
 // editedDefault returns how an edit of version in tf.download has changed the default release, since the base or else since HEAD. It is
 // nil if both sides have one release, since the facts then show the change, and if MODULE.bazel does not have plain strings.
 func editedDefault(ctx context.Context, g gathered, r *LockReport) *resolution.Change {
-	request := g.Lock.Request
+	request := g.Verify.Request
 	has := selectableVersions(g, r.Facts)
-	isPlainCheck := g.Lock.Base == "" && !g.writes
+	isPlainCheck := g.Verify.Base == "" && !g.writes
 	if len(has) == 0 || len(request.Tools) == 0 || isPlainCheck {
 		return nil
 	}
 	facts := r.base.Facts
-	if g.Lock.Base == "" {
+	if g.Verify.Base == "" {
 		facts, _ = g.headFacts() // there may be no commit
 	}
 	if !hasSeveralReleases(g, facts) {
 		return nil
 	}
-	revision, _ := git.At(g.dir, cmp.Or(g.Lock.Base, "HEAD")) // cannot fail: its lock file has been read
-	text, _ := revision.Read(ctx, "MODULE.bazel")             // without it, the report still has the added and removed releases
+	revision, _ := git.At(g.dir, cmp.Or(g.Verify.Base, "HEAD")) // cannot fail: its lock file has been read
+	text, _ := revision.Read(ctx, "MODULE.bazel")               // without it, the report still has the added and removed releases
 	former := parseModuleFile(string(text), request.Tool).releases
 	if len(former) == 0 || former[0] == request.Tools[0] || !readModuleFile(g.abs("MODULE.bazel"), request.Tool).hasReleasesOf(request) {
 		return nil
@@ -68,7 +68,7 @@ func editedDefault(ctx context.Context, g gathered, r *LockReport) *resolution.C
 // hasSelectingEdit reports whether any file that can affect a directory's Terraform release differs from the base revision. It is true if
 // Git cannot tell.
 func hasSelectingEdit(ctx context.Context, g gathered) bool {
-	base, _ := git.At(g.dir, g.Lock.Base) // cannot fail: its lock file has been read
+	base, _ := git.At(g.dir, g.Verify.Base) // cannot fail: its lock file has been read
 	changed, err := base.Changes(ctx)
 	if err != nil {
 		return true
@@ -93,7 +93,7 @@ func canSelect(g gathered, name string) bool {
 		return path.Ext(name) != ".md"
 	}
 	_, isVersionFile := toolfile.DirOf(name)
-	return isVersionFile || strings.HasSuffix(name, "MODULE.bazel") || filekind.IsConfiguration(path.Base(name), g.Lock.Request.Tool)
+	return isVersionFile || strings.HasSuffix(name, "MODULE.bazel") || filekind.IsConfiguration(path.Base(name), g.Verify.Request.Tool)
 }
 
 // hasEditBehindLink reports whether a symbolic link that can select a release points to a changed file, as when prod/.terraform-version

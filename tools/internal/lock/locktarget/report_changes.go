@@ -33,7 +33,7 @@ func compare(g gathered, c choice, from pin.Baseline, verified fact.Facts) []res
 // only restore what a directory has in HEAD. head is the last commit, and may be nil.
 func pendingChanges(ctx context.Context, g gathered, c choice, head *pin.State, verified fact.Facts) []resolution.Change {
 	committed := sync.OnceValue(func() *pin.State {
-		state, _ := g.pastRecords(c.plan.Consumers, g.input.Now.Book).Offline().At(ctx, cmp.Or(g.Lock.Base, "HEAD")) // there may be no commit
+		state, _ := g.pastRecords(c.plan.Consumers, g.input.Now.Book).Offline().At(ctx, cmp.Or(g.Verify.Base, "HEAD")) // there may be no commit
 		return state
 	})
 	changes := compare(g, c, c.plan.Report.WorkingTreeSince(head, committed), verified)
@@ -70,7 +70,7 @@ func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, 
 		r.Sides = c.plan.Report.Disputed(c.Mirror, factsAfter(g, c, r.Facts))
 		r.Pending = append(toolChanges(g, r.Pending, r.Facts), r.Pending...)
 	}
-	revision := g.Lock.Base
+	revision := g.Verify.Base
 	if len(r.Deleted) > 0 {
 		revision = "HEAD"
 	}
@@ -91,7 +91,7 @@ func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, 
 	for i, change := range r.Diff {
 		r.Diff[i].FormerDir = from.AssumedName(change.Root)
 	}
-	if g.Lock.Base != "" {
+	if g.Verify.Base != "" {
 		r.base = base.Files
 	}
 	return nil
@@ -99,14 +99,14 @@ func (r *LockReport) addChanges(ctx context.Context, o LockOptions, g gathered, 
 
 // canCommitLockfile reports whether the workspace is in a Git repository that does not ignore MODULE.bazel.lock.
 func canCommitLockfile(ctx context.Context, g gathered) bool {
-	ignored, err := git.Runner{Dir: g.dir}.Ignored(ctx, filepath.Base(g.Lock.Lockfile))
+	ignored, err := git.Runner{Dir: g.dir}.Ignored(ctx, filepath.Base(g.Verify.Lockfile))
 	return err == nil && len(ignored) == 0
 }
 
 // toolChanges returns the changes of tools' versions from HEAD to the verified facts, except for the tools that known already names. It
 // compares with HEAD because, after an edit of version in tf.download, the extension locks the new release before the lock target starts.
 func toolChanges(g gathered, known []resolution.Change, verified fact.Facts) []resolution.Change {
-	if len(g.Lock.Request.Tools) == 0 {
+	if len(g.Verify.Request.Tools) == 0 {
 		return nil
 	}
 	committed, _ := g.headFacts() // there may be no commit

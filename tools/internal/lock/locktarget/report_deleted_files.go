@@ -21,11 +21,11 @@ func deletedFiles(ctx context.Context, g gathered, c choice) (names []string) {
 	if !g.writes {
 		return nil
 	}
-	if lockfile.WasDeleted(ctx, g.Executable, g.Lock.Lockfile) {
-		names = append(names, filepath.Base(g.Lock.Lockfile))
+	if lockfile.WasDeleted(ctx, g.Executable, g.Verify.Lockfile) {
+		names = append(names, filepath.Base(g.Verify.Lockfile))
 	}
 	isOverwritten := !g.mirror.file.IsGenerated() && c.file.IsGenerated() && !g.mirror.isConflicted
-	if g.mirror.path != "" && len(g.records.files) == 0 && (len(g.mirror.text) == 0 || isOverwritten) {
+	if !g.isHandWritten() && len(g.records.files) == 0 && (len(g.mirror.text) == 0 || isOverwritten) {
 		if head, err := g.history(nil).At(ctx, "HEAD"); err == nil && head.MirrorJSON.IsFormer() { // there may be no commit
 			names = append(names, g.mirror.name)
 		}
@@ -52,7 +52,7 @@ func deletionWarnings(ctx context.Context, g gathered, deleted []string) []strin
 func restoringCommand(ctx context.Context, g gathered, deleted []string) string {
 	head, _ := git.At(g.dir, "HEAD") // it has the deleted files
 	command := []string{"git", "restore", "--source=HEAD", "--staged", "--worktree"}
-	for _, name := range distinct(deleted, []string{filepath.Base(g.Lock.Lockfile), g.mirror.name}) {
+	for _, name := range distinct(deleted, []string{filepath.Base(g.Verify.Lockfile), g.mirror.name}) {
 		if _, isFile, _ := head.Stat(ctx, name); name != "" && isFile {
 			command = append(command, ":/"+head.Path(name)) // whatever the working directory is
 		}

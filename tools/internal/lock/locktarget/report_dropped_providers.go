@@ -21,7 +21,7 @@ func droppedProviderWarnings(g gathered, c choice, base tfversions.Book) (warnin
 	if len(base) == 0 {
 		return nil
 	}
-	stateful, tool := statefulDirectories(g), g.Lock.Request.Tool
+	stateful, tool := statefulDirectories(g), g.Verify.Request.Tool
 	for _, consumer := range c.plan.Consumers {
 		if consumer.Gathered && !consumer.IsMatched && !consumer.Listed && !consumer.FollowsCallers() { // the requirements name its path
 			stateful[consumer.LockDir()] = true
@@ -60,5 +60,5 @@ func howToKeep(g gathered, c choice, dir string, had tfversions.Role, dropped tf
 	case had == tfversions.Directory && dir != path.Dir(g.mirror.name):
 		place.Home, place.Role = path.Dir(g.mirror.name), had
 	}
-	return place.HowToKeep(dropped, g.Lock.Request.Tool)
+	return place.HowToKeep(dropped, g.Verify.Request.Tool)
 }

@@ -24,7 +24,7 @@ func reviewExcluded(ctx context.Context, g gathered, c choice, catalog *pin.Cata
 	}
 	errors, warnings = c.plan.Checks.ReviewExcluded(c.Mirror, c.kept, manifest, catalog.Facts)
 	if added := newExclusions(ctx, g, c.plan.Excluded); len(added) > 0 {
-		committed, _ := g.Lock.Committed() // verifying reports an error
+		committed, _ := g.Verify.Committed() // verifying reports an error
 		warnings = append(warnings, c.plan.Checks.IdleExclusions(added, committed)...)
 	}
 	return errors, warnings
@@ -37,7 +37,7 @@ func newExclusions(ctx context.Context, g gathered, all fact.Exclusions) fact.Ex
 	if len(all) == 0 {
 		return nil
 	}
-	before, isKnown := moduleFileAt(ctx, g, cmp.Or(g.Lock.Base, "HEAD"))
+	before, isKnown := moduleFileAt(ctx, g, cmp.Or(g.Verify.Base, "HEAD"))
 	if !isKnown {
 		return nil
 	}

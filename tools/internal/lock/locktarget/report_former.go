@@ -23,7 +23,7 @@ import (
 // Package history has converted the records with the present configuration. The former format names a local module's requirements, but not
 // its callers. So if prod starts to call a shared module, it would seem to have had that module's providers.
 func convertWithOwnCalls(ctx context.Context, o LockOptions, g gathered, base pin.Files) error {
-	if len(base.Converted) == 0 || g.Lock.Base == "" || !hasSelectingEdit(ctx, g) {
+	if len(base.Converted) == 0 || g.Verify.Base == "" || !hasSelectingEdit(ctx, g) {
 		return nil
 	}
 	o, remove, err := inCopyOfBase(ctx, o, g, base.MirrorJSON)
@@ -85,7 +85,7 @@ func lostUpgradeWarnings(g gathered, c choice) (warnings []string) {
 		for _, b := range r.Blocks {
 			now := c.Book[dir].All().Of(b.Source)
 			if len(now) > 0 && !slices.Contains(now.Versions(), b.Version) && !c.plan.SharedModules()[dir] {
-				flag, roots := "--upgrade="+pin.Short(b.Source, g.Lock.Request.Tool)+":"+b.Version, newer
+				flag, roots := "--upgrade="+pin.Short(b.Source, g.Verify.Request.Tool)+":"+b.Version, newer
 				if newest := (pin.Requirement{Kind: b.Kind}).Newest(append(now.Versions(), b.Version)); newest != "" && newest != b.Version {
 					roots = older
 				}

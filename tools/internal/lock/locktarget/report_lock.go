@@ -84,7 +84,7 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 		r.Exclusions = exclusions(g, notLockedInHead(ctx, g, broken), buildtree.Exclude)
 	}
 
-	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Lock.Source.Warnings(),
+	r.Warnings = slices.Concat(g.warnings, result.warnings, unused, r.Warnings, o.Verify.Source.Warnings(),
 		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked))
 	overruled, _ := c.plan.OverruledBlocks() // checkWritable has stopped a run that writes
 	r.Notes = slices.Concat(r.Notes, overruled, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
@@ -94,7 +94,7 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 // classifyDowngrades asks servers what the stored files do not say about the changes in r.Diff, and marks them. With a base, it asks
 // whether a branch's new commit precedes its old one. With --forbid-downgrade, it asks whether a withdrawn release has forced a downgrade.
 func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, catalog *pin.Catalog, plan *pin.Plan) {
-	if o.Lock.Base != "" && len(r.Failures) == 0 {
+	if o.Verify.Base != "" && len(r.Failures) == 0 {
 		if branch, err := catalog.MarkRewound(ctx, plan, r.Diff); err != nil && o.ForbidDowngrade {
 			r.Rows = append(r.Rows, verifier.FailedRow(module.Shown(branch), err))
 		}
@@ -109,7 +109,7 @@ func (r *LockReport) classifyDowngrades(ctx context.Context, o LockOptions, cata
 func (o LockOptions) newLockReport(
 	ctx context.Context, g gathered, c choice, verified *verifier.Report, lists []buildtree.Change,
 ) (r *LockReport, err error) {
-	r = &LockReport{Report: *verified, Kept: c.prunable(), Waiting: g.Lock.Source.Waiting(), HasTargets: g.rules.workspace != nil}
+	r = &LockReport{Report: *verified, Kept: c.prunable(), Waiting: g.Verify.Source.Waiting(), HasTargets: g.rules.workspace != nil}
 	r.shared = c.plan.SharedModules()
 	r.isUnused = func(row verifier.Row) bool {
 		return row.Error == nil && c.plan.IsUnused(c.Mirror, row.Source, row.Version)
@@ -135,7 +135,7 @@ func (o LockOptions) newLockReport(
 				r.Removed = append(r.Removed, g.abs(edit.name))
 			}
 		}
-		hasChanged := len(r.Written) > 0 || g.Lock.IsJustRecorded
+		hasChanged := len(r.Written) > 0 || g.Verify.IsJustRecorded
 		r.IsFirst = hasChanged && len(r.Deleted) == 0 && isFirstLock(g)
 		r.Counterparts = c.plan.Counterparts()
 		if len(r.Deleted) == 0 { // otherwise every directory and entry may look new
@@ -148,7 +148,7 @@ func (o LockOptions) newLockReport(
 			r.Uncommitted = unlockedInCommit(ctx, g, r.Facts)
 		}
 		for _, entry := range r.Uncommitted {
-			r.Differences = append(r.Differences, verifier.Difference{File: g.Lock.Lockfile, Name: entry, Lines: []string{"is not committed"}})
+			r.Differences = append(r.Differences, verifier.Difference{File: g.Verify.Lockfile, Name: entry, Lines: []string{"is not committed"}})
 		}
 		r.Edited = c.plan.Report.EditedRequirements(c.outdated)
 		hasRoot := func(change resolution.Change) bool { return change.Root != "" }
@@ -172,11 +172,11 @@ func isFirstGenerated(g gathered) bool {
 // isFirstLock reports whether nothing was locked before this run: no directory or, without mirror_json, no provider. If the extension has
 // just recorded the hand-written requirements, it looks at the last commit instead of the working tree.
 func isFirstLock(g gathered) bool {
-	if g.mirror.path != "" {
+	if !g.isHandWritten() {
 		return isFirstGenerated(g)
 	}
 	before := g.facts
-	if g.Lock.IsJustRecorded {
+	if g.Verify.IsJustRecorded {
 		before, _ = g.headFacts() // there may be no commit
 	}
 	isVerified := func(key string) bool { return fact.ParseKey(key).Topic == fact.VerifiedTopic }

@@ -46,8 +46,8 @@ func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines
 	if g.Prune && c.lacksDirectories() {
 		lines = append(lines, "nothing is pruned while a configuration cannot be read or locked")
 	}
-	tool := g.Lock.Request.Tool
-	before := providerVersions(pin.EntriesOf(g.Lock.Request, g.facts))
+	tool := g.Verify.Request.Tool
+	before := providerVersions(pin.EntriesOf(g.Verify.Request, g.facts))
 	after := map[string][]string{}
 	hasFailed := len(report.Problems) > 0
 	for _, row := range report.Rows {
@@ -69,11 +69,11 @@ func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines
 		lines = append(lines, nextSteps(g, "these files")...)
 	case g.mirror.file.IsFormer() && len(c.edits) > 0:
 		lines = append(lines, fmt.Sprintf("Each directory now has its versions in a %s file. Commit those files together with %s and %s.",
-			tfversions.FileName, g.mirror.name, filepath.Base(g.Lock.Lockfile)))
+			tfversions.FileName, g.mirror.name, filepath.Base(g.Verify.Lockfile)))
 	case len(g.mirror.text) == 0 && !g.mirror.isOutdated(c): // the workspace needs no such file
 	case !c.plan.Upgrade.IsRequested() && !report.IsMerging && awaitsFirstCommit(ctx, g):
 		lines = append(lines,
-			nextSteps(g, filepath.Base(g.Lock.Lockfile)+", "+g.mirror.name+", the "+tfversions.FileName+" files and your other changes")...)
+			nextSteps(g, filepath.Base(g.Verify.Lockfile)+", "+g.mirror.name+", the "+tfversions.FileName+" files and your other changes")...)
 	}
 	return lines
 }
@@ -82,7 +82,7 @@ func notes(ctx context.Context, g gathered, c choice, report *LockReport) (lines
 // failed for one directory, and then it has not said what comes next.
 func awaitsFirstCommit(ctx context.Context, g gathered) bool {
 	head, _ := git.At(g.dir, "HEAD")
-	if head == nil || g.mirror.path == "" {
+	if head == nil || g.isHandWritten() {
 		return false
 	}
 	head.IsOffline = true
@@ -103,7 +103,7 @@ func isIdleUpgrade(u pin.Upgrade, report *LockReport) bool {
 // otherToolNotes returns a line for each Terraform version other than the default, with the directories that run it. It does so only in the
 // first run, or if the locked versions of Terraform change.
 func otherToolNotes(g gathered, plan *pin.Plan, report *LockReport) (lines []string) {
-	tool := string(g.Lock.Request.Tool)
+	tool := string(g.Verify.Request.Tool)
 	isOfTool := func(change resolution.Change) bool { return change.Kind == pin.Tool && change.Source == tool }
 	if !report.IsFirst && !slices.ContainsFunc(report.Pending, isOfTool) {
 		return nil
@@ -128,7 +128,7 @@ func providerVersions(entries []pin.Entry) map[string][]string {
 
 // nextSteps returns the lines that end a first run: commit toCommit, and then run init with the command that suits the workspace.
 func nextSteps(g gathered, toCommit string) []string {
-	place, program := "the directory of a root module", string(g.Lock.Request.Tool)
+	place, program := "the directory of a root module", string(g.Verify.Request.Tool)
 	if units := matchedUnits(g); len(units) > len(g.rules.units.Generated) {
 		place, program = "the directory of a unit", "terragrunt"
 	} else if len(units) > 0 { // their directories do not exist yet

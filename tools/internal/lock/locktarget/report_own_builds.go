@@ -17,7 +17,7 @@ import (
 // replacedOwnBuilds returns an error message for each provider that plain Terraform takes from a root module's terraform.d/plugins, while
 // another package is locked. A team may have patched that build, so the registry's release must not run in its place.
 func replacedOwnBuilds(g gathered, plan *pin.Plan, facts fact.Facts) (messages []string) {
-	tool, isShared := g.Lock.Request.Tool, plan.SharedModules()
+	tool, isShared := g.Verify.Request.Tool, plan.SharedModules()
 	for _, c := range plan.Consumers {
 		if c.Config == nil || isShared[c.LockDir()] {
 			continue

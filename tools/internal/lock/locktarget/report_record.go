@@ -27,7 +27,7 @@ import (
 func recordDifferences(g gathered, c choice, verified fact.Facts) (differences []verifier.Difference) {
 	for _, key := range g.record.inUse.Overruled(g.record.storedFacts) {
 		lines := describeOverruled(g, key, g.record.storedFacts.Decision(key))
-		overruled := verifier.Difference{File: g.Lock.Lockfile, Name: key, Lines: lines, IsOutdated: true, OffersUpgrade: true}
+		overruled := verifier.Difference{File: g.Verify.Lockfile, Name: key, Lines: lines, IsOutdated: true, OffersUpgrade: true}
 		differences = append(differences, overruled)
 	}
 	for _, key := range g.record.stray {
@@ -58,7 +58,7 @@ func overruledWarnings(ctx context.Context, g gathered, c choice, verified fact.
 	dropped := overruledInHead(ctx, g)
 	for _, key := range g.record.inUse.Overruled(g.record.storedFacts) {
 		dropped[key] = g.record.storedFacts.Decision(key)
-		if g.Lock.Mode != verifier.Write { // recordDifferences has it
+		if g.Verify.Mode != verifier.Write { // recordDifferences has it
 			delete(dropped, key)
 		}
 	}
@@ -101,9 +101,9 @@ func overruledInHead(ctx context.Context, g gathered) fact.Decisions {
 // describeOverruled returns the lines which say that MODULE.bazel.lock has the value overruled for key, while mirror_json has another. They
 // end with the --upgrade command that selects the overruled value.
 func describeOverruled(g gathered, key, overruled string) []string {
-	source := pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool)
+	source := pin.Short(fact.ParseKey(key).Source, g.Verify.Request.Tool)
 	flag := "--upgrade=" + source
-	if parsed, _ := module.ParseSource(source, g.Lock.Request.Tool); !fact.IsCommitKey(key) ||
+	if parsed, _ := module.ParseSource(source, g.Verify.Request.Tool); !fact.IsCommitKey(key) ||
 		parsed.LooksLikeBranch() && !g.input.HandWritten {
 		flag += ":" + overruled // a tag has only its present commit
 	}
@@ -115,10 +115,10 @@ func describeOverruled(g gathered, key, overruled string) []string {
 
 // describeOverruling formats the lines of describeOverruled, with flags as the arguments of the command.
 func describeOverruling(g gathered, key, overruled string, flags ...string) []string {
-	source := module.Shown(pin.Short(fact.ParseKey(key).Source, g.Lock.Request.Tool))
+	source := module.Shown(pin.Short(fact.ParseKey(key).Source, g.Verify.Request.Tool))
 	return []string{
 		fmt.Sprintf("%s has %s for %s, but %s has %s, which takes precedence.",
-			filepath.Base(g.Lock.Lockfile), overruled, source, g.record.name, g.record.inUse[key]),
+			filepath.Base(g.Verify.Lockfile), overruled, source, g.record.name, g.record.inUse[key]),
 		"If a branch with an earlier release of rules_tf_mirror has made that change on purpose, keep it with:",
 		"    " + hub.LockCommand(flags...),
 	}

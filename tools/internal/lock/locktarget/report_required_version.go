@@ -23,7 +23,7 @@ import (
 // selects. If several releases are locked, it skips the directories with a rule, because a rule can choose its release, and sync checks
 // that choice.
 func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []string {
-	tool, versions := g.Lock.Request.Tool, selectableVersions(g, recorded)
+	tool, versions := g.Verify.Request.Tool, selectableVersions(g, recorded)
 	if len(versions) == 0 {
 		return nil
 	}
@@ -81,13 +81,13 @@ func otherVersionsAdvice(g gathered, wanted []string) string {
 	for _, version := range distinct(wanted) {
 		if version == "" {
 			advice = append(advice, "Make the version file and every required_version of a directory agree.")
-		} else if tooOld := toolversion.TooOld(g.Lock.Request.Tool, version); tooOld != "" {
+		} else if tooOld := toolversion.TooOld(g.Verify.Request.Tool, version); tooOld != "" {
 			advice = append(advice, tooOld)
 		} else {
 			quoted = append(quoted, strconv.Quote(version))
 		}
 	}
-	request := g.Lock.Request
+	request := g.Verify.Request
 	declared := slices.DeleteFunc(slices.Clone(request.Tools), func(tool fact.Tool) bool { return tool.Name != string(request.Tool) })
 	switch list := strings.Join(quoted, ", "); {
 	case list == "":
@@ -102,7 +102,7 @@ func otherVersionsAdvice(g gathered, wanted []string) string {
 // selectableVersions returns the locked Terraform releases among which with_mirror selects, with the default first, or nil for tf.local.
 // recorded has this run's new facts, which override the stored ones, and may be nil.
 func selectableVersions(g gathered, recorded fact.Facts) []string {
-	request, facts := g.Lock.Request, maps.Clone(g.facts)
+	request, facts := g.Verify.Request, maps.Clone(g.facts)
 	maps.Copy(facts, recorded)
 	versions := []string{lockedToolVersion(request, facts)}
 	if versions[0] == "" {

@@ -97,7 +97,7 @@ func (r *Report) addLocked(co checkout, locked *verifier.Report) {
 		r.Changed = append(r.Changed, co.relative(edit.Path))
 	}
 	r.Errors = append(r.Errors, locked.Problems...)
-	fromOthers := slices.Concat(locked.Warnings, co.Lock.Source.Warnings()) // they quote servers, so their length is limited
+	fromOthers := slices.Concat(locked.Warnings, co.Verify.Source.Warnings()) // they quote servers, so their length is limited
 	r.Warnings = append(r.Warnings, fact.Warnings(fromOthers)...)
 }
 

@@ -25,7 +25,7 @@ import (
 // errors: a deployed directory that the wrapper would refuse to run, or a version file at the top that names another minor release. Other
 // disagreements, and unreadable version files, are warnings.
 func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (stops, warnings []string) {
-	tool, versions := string(g.Lock.Request.Tool), selectableVersions(g, recorded)
+	tool, versions := string(g.Verify.Request.Tool), selectableVersions(g, recorded)
 	needs := toolNeeds(g, plan)
 	if len(versions) > 0 {
 		all := slices.Collect(maps.Values(needs))
@@ -98,7 +98,7 @@ func describeStop(stop *toolversion.Stop) string {
 
 // overruledTerragrunt warns of the version files of the workspace and of its units that exclude terragrunt_version.
 func overruledTerragrunt(g gathered) []string {
-	tools := g.Lock.Request.Tools
+	tools := g.Verify.Request.Tools
 	i := slices.IndexFunc(tools, func(tool fact.Tool) bool { return tool.Name == fact.Terragrunt })
 	if i < 0 {
 		return nil
@@ -161,7 +161,7 @@ func unreadVersionFiles(g gathered, needs map[string]toolversion.Needs) []string
 	problems, isExact := []error{err}, withExactRequirements(needs)
 	isSettled := func(c toolfile.Choice, key string) bool { return c.Version == toolfile.MinRequired && isExact[key] }
 	for _, c := range choices {
-		if c.Tool == g.Lock.Request.Tool && !isSettled(c, "") {
+		if c.Tool == g.Verify.Request.Tool && !isSettled(c, "") {
 			problems = append(problems, c.Check())
 		}
 	}
@@ -194,7 +194,7 @@ func withExactRequirements(needs map[string]toolversion.Needs) map[string]bool {
 // A file at the top with another minor release is returned as contradicting instead, because a bot or a colleague who edits it expects the
 // root modules to follow. A file above the top may be meant for other projects of the repository.
 func overruledVersionFiles(g gathered, dirs []string, version string) (files []string, contradicting []toolfile.Choice) {
-	isOurs := func(c toolfile.Choice) bool { return c.Tool == g.Lock.Request.Tool }
+	isOurs := func(c toolfile.Choice) bool { return c.Tool == g.Verify.Request.Tool }
 	for _, choices := range nearestChoices(g.dir, dirs) {
 		c := choices[max(0, slices.IndexFunc(choices, isOurs))] // a file may install both tools
 		dir, _ := toolfile.DirOf(c.File)
@@ -238,7 +238,7 @@ func refusedBinaries(g gathered) (places []string) {
 	evaluator := terragrunt.NewEvaluator(g.dir, nil)
 	evaluator.LookupEnv = nil
 	for _, dir := range units {
-		if binary, isOther := evaluator.OtherBinary(tree.Abs(dir), g.Lock.Request.Tool); isOther {
+		if binary, isOther := evaluator.OtherBinary(tree.Abs(dir), g.Verify.Request.Tool); isOther {
 			places = append(places, fmt.Sprintf("%s:%d", g.relative(binary.File), binary.Line))
 		}
 	}

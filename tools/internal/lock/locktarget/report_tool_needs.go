@@ -16,7 +16,7 @@ func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 	needs, isUnit := map[string]toolversion.Needs{}, map[string]bool{}
 	for _, dir := range matchedUnits(g) { // not every unit is a consumer
 		file := path.Join(dir, filekind.UnitFiles[0])
-		needs[dir] = plan.Tools.ToolNeeds(pin.NewUnit(file, &config.Directory{}, g.rules.units.Origins[dir], pin.Scope{}, pin.Lock{}))
+		needs[dir] = plan.Tools.ToolNeeds(pin.NewUnit(file, &config.Directory{}, g.rules.units.Origins[dir], pin.Scope{}, pin.DependencyLock{}))
 		isUnit[dir] = true
 	}
 	isSource := localSources(plan)

@@ -18,7 +18,7 @@ import (
 //
 // This catches a mistake, not an attacker. A check still passes after a run of the lock target and `git reset --hard` on one machine.
 func unlockedInCommit(ctx context.Context, g gathered, needed fact.Facts) (entries []string) {
-	server := lockfile.FindServer(g.Executable, g.Lock.Lockfile)
+	server := lockfile.FindServer(g.Executable, g.Verify.Lockfile)
 	if server == nil || !g.hasFacts {
 		return nil
 	}
@@ -62,7 +62,7 @@ func headOf(ctx context.Context, g gathered) string {
 // declare requirements are as in HEAD. It sees no edit in a Git submodule or outside the repository, so a requirement from there fails the
 // check until the lock target has run.
 func onlyLockfileIsEdited(ctx context.Context, g gathered) bool {
-	lockfileName := filepath.Base(g.Lock.Lockfile)
+	lockfileName := filepath.Base(g.Verify.Lockfile)
 	repo, inRepository, _ := git.Find(g.abs(lockfileName))
 	if repo == nil {
 		return false
@@ -76,7 +76,7 @@ func onlyLockfileIsEdited(ctx context.Context, g gathered) bool {
 	// The workspace's own files are untracked after a first installation. Elsewhere, an untracked MODULE.bazel belongs to a cache.
 	own := []string{"--untracked-files=all", "--", lockfileName, "MODULE.bazel"}
 	anywhere := []string{"--untracked-files=no", "--", ":/*MODULE.bazel"}
-	for _, name := range g.Lock.Request.EntryFiles {
+	for _, name := range g.Verify.Request.EntryFiles {
 		own = append(own, name)
 		anywhere = append(anywhere, ":(top,glob)**/"+name)
 	}

@@ -29,15 +29,15 @@ func lostPlatformWarnings(g gathered, changes []resolution.Change, verified fact
 		return nil
 	}
 	// Only Git has the former version in a check, and after an edit of a hand-written entry. There may be no commit.
-	committed, _ := g.Lock.Committed()
+	committed, _ := g.Verify.Committed()
 	former := fact.Facts{}
 	maps.Copy(former, committed)
 	maps.Copy(former, g.facts)
 	for _, c := range changes {
-		if lost := g.Lock.Request.LostPlatforms(c.Source, former, c.Old, verified, c.New); len(lost) > 0 {
+		if lost := g.Verify.Request.LostPlatforms(c.Source, former, c.Old, verified, c.New); len(lost) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s %s has no package for %s, unlike %s, so runs there fail. "+
 				"If the package is published later, run: %s",
-				pin.Short(c.Source, g.Lock.Request.Tool), c.New, strings.Join(lost, ", "), c.Old, hub.LockCommand("--refresh")))
+				pin.Short(c.Source, g.Verify.Request.Tool), c.New, strings.Join(lost, ", "), c.Old, hub.LockCommand("--refresh")))
 		}
 	}
 	return distinct(warnings)
@@ -47,7 +47,7 @@ func lostPlatformWarnings(g gathered, changes []resolution.Change, verified fact
 // 1.1, Terraform compares the text of a source instead of its normal form. Nested calls are left to init, because the facts have only their
 // normal form.
 func oldTerraformWarnings(g gathered, plan *pin.Plan, recorded fact.Facts) (warnings []string) {
-	tool, versions := g.Lock.Request.Tool, selectableVersions(g, recorded)
+	tool, versions := g.Verify.Request.Tool, selectableVersions(g, recorded)
 	if !slices.ContainsFunc(versions, func(version string) bool { return module.ComparesText(tool, version) }) {
 		return nil
 	}

@@ -65,11 +65,11 @@ func unknownVersions(plan *pin.Plan) (warnings []string) {
 // unwrittenMirror returns a warning if the mirror_json that tf.download names must be generated, this lock target does not write it, and
 // the file is missing or no other target writes it.
 func unwrittenMirror(ctx context.Context, g gathered) []string {
-	name := g.Lock.Request.MirrorJSON
-	if g.mirror.path != "" || name == "" || isHandWritten(g.abs(name)) {
+	name := g.Verify.Request.MirrorJSON
+	if !g.isHandWritten() || name == "" || isHandWrittenFile(g.abs(name)) {
 		return nil
 	}
-	if len(g.Lock.Request.OtherMirrorJSON)+len(g.scope.dependencyLocks) == 0 { // checkReadsSomething has found no need for the file
+	if len(g.Verify.Request.OtherMirrorJSON)+len(g.scope.dependencyLocks) == 0 { // checkReadsSomething has found no need for the file
 		return nil
 	}
 	if fsutil.Exists(g.abs(name)) && !lacksWriter(ctx, g.checkout, name) {
@@ -79,9 +79,9 @@ func unwrittenMirror(ctx context.Context, g gathered) []string {
 		"give a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
 }
 
-// isHandWritten reports whether the mirror_json at filename has hand-written entries and no generated lines. It is also true for a file
+// isHandWrittenFile reports whether the mirror_json at filename has hand-written entries and no generated lines. It is also true for a file
 // that cannot be parsed, and false for a missing or empty file.
-func isHandWritten(filename string) bool {
+func isHandWrittenFile(filename string) bool {
 	text, _ := mirrorjson.Read(filename) // the extension reports an invalid file
 	file, err := mirrorjson.Parse(text)
 	return err != nil || len(file.Manual()) > 0 && !file.IsGenerated()
@@ -97,10 +97,10 @@ func lacksWriter(ctx context.Context, co checkout, name string) bool {
 // unmatchedSigners returns a warning for each key in signers of tf.download that matches no required provider, and so may be misspelled. It
 // does so only while mirror_json is empty, because the extension warns from then on.
 func unmatchedSigners(g gathered, c choice) (warnings []string) {
-	if g.mirror.path == "" || g.mirror.file.IsGenerated() || len(g.mirror.file.Manual()) > 0 {
+	if g.isHandWritten() || g.mirror.file.IsGenerated() || len(g.mirror.file.Manual()) > 0 {
 		return nil
 	}
-	request := g.Lock.Request
+	request := g.Verify.Request
 	sources := slices.Collect(maps.Keys(providerVersions(pin.EntriesOf(c.manifest, nil))))
 	providers := provider.ValidAddresses(sources, request.Tool)
 	policy, _ := trust.ParsePolicy(request.Policy, request.Tool) // verifying reports an invalid one
@@ -135,7 +135,7 @@ func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string
 	isWritten := xslices.Set(xslices.Map(written, g.relative))
 	files, dirs := map[string][]string{}, map[string][]string{} // by move
 	for _, c := range plan.Consumers {
-		if c.IsRoot || c.Lock.IsUntracked || !isWritten[lockFileName(c)] {
+		if c.IsRoot || c.DependencyLock.IsUntracked || !isWritten[lockFileName(c)] {
 			continue
 		}
 		for source, version := range plan.Versions[c].LockVersions() {

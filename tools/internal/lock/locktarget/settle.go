@@ -51,7 +51,7 @@ func settle(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin
 			rows = withFailedQueries(mergeRows(rows, report.Rows), catalog, c.plan)
 			hasNewObstacle = catalog.HoldBack(c.plan, report.Facts, report.Failures)
 		}
-		hasOtherCalls := g.Lock.Mode == verifier.Write && catalog.CorrectCalls(report.Facts) // a check judges the choice by the recorded ones
+		hasOtherCalls := g.Verify.Mode == verifier.Write && catalog.CorrectCalls(report.Facts) // a check judges the choice by the recorded ones
 		if !hasNewObstacle && !hasOtherCalls {
 			report.Rows = rows
 			excuseAdopted(report, c)

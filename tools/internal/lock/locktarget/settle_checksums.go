@@ -26,7 +26,7 @@ func addTrackedLocks(o *verifier.Job, co checkout, plan *pin.Plan) {
 			continue
 		}
 		for source, version := range plan.Versions[c].LockVersions() {
-			if c.Directory().Lock.IsUntracked || c.Config.Locked[source] != version {
+			if c.Directory().DependencyLock.IsUntracked || c.Config.Locked[source] != version {
 				o.UsedWithoutEntry[source+" "+version] = true
 			}
 		}
@@ -34,7 +34,7 @@ func addTrackedLocks(o *verifier.Job, co checkout, plan *pin.Plan) {
 			continue
 		}
 		file := fsutil.Canonical(co.lockFileOf(c))
-		if c.Lock.IsUntracked {
+		if c.DependencyLock.IsUntracked {
 			o.UntrackedLocks[file] = true
 			continue
 		}

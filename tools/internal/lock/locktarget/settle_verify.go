@@ -55,7 +55,7 @@ func mergeRows(earlier, later []verifier.Row) []verifier.Row {
 // newJob returns the verifier's job for a choice: the packages to verify, the selections to record, and the .terraform.lock.hcl files to
 // check or rewrite, with their versions.
 func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
-	o := verifier.Job{Options: g.Lock}
+	o := verifier.Job{Options: g.Verify}
 	o.Request = c.manifest
 	o.FetchedModules = catalog.Fetched
 	o.DirectModules = c.plan.DirectCalls()
@@ -71,7 +71,7 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	o.RootFlags = catalog.RootFlags(c.plan)
 	o.DependencyLocks = slices.Clone(g.scope.dependencyLocks)
 	o.OnlyFollowsPins = len(o.DependencyLocks) == 0 &&
-		!slices.ContainsFunc(c.plan.Consumers, func(consumer *pin.Consumer) bool { return consumer.Lock.IsWritten })
+		!slices.ContainsFunc(c.plan.Consumers, func(consumer *pin.Consumer) bool { return consumer.DependencyLock.IsWritten })
 	o.LockVersions = map[string]map[string]string{}
 	remotes := map[string]config.RemoteFunc{}
 	for _, consumer := range c.plan.Consumers {
@@ -79,7 +79,7 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 			continue
 		}
 		name := g.lockFileOf(consumer)
-		if consumer.Lock.IsWritten {
+		if consumer.DependencyLock.IsWritten {
 			name = g.scope.lockPaths[consumer.Dir]
 		} else if !slices.Contains(o.DependencyLocks, name) {
 			o.DependencyLocks = append(o.DependencyLocks, name)
@@ -162,11 +162,11 @@ func withFailedQueries(rows []verifier.Row, catalog *pin.Catalog, plan *pin.Plan
 // staleFiles returns the names of MODULE.bazel.lock and of the .terraform.lock.hcl files, where they select other versions than the choice.
 func staleFiles(co checkout, c choice) (names []string) {
 	if len(co.record.inUse.Overruled(co.record.storedFacts)) > 0 {
-		names = []string{filepath.Base(co.Lock.Lockfile)}
+		names = []string{filepath.Base(co.Verify.Lockfile)}
 	}
 	for key, version := range c.Selections {
 		if co.hasFacts && !fact.Same(co.facts[key], fact.Encode(fact.Selection{Version: version})) {
-			names = []string{filepath.Base(co.Lock.Lockfile)}
+			names = []string{filepath.Base(co.Verify.Lockfile)}
 		}
 	}
 	for _, consumer := range c.staleLocks {
@@ -178,11 +178,11 @@ func staleFiles(co checkout, c choice) (names []string) {
 // needsLocking reports whether sync must run the verifier, because there are .terraform.lock.hcl files to write, or facts to record or
 // remove.
 func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
-	completesUnit := slices.ContainsFunc(c.plan.Consumers, func(c *pin.Consumer) bool { return c.IsUnit() && c.Lock.IsWritten })
+	completesUnit := slices.ContainsFunc(c.plan.Consumers, func(c *pin.Consumer) bool { return c.IsUnit() && c.DependencyLock.IsWritten })
 	switch {
 	case len(g.scope.dependencyLocks) > 0, completesUnit, len(staleFiles(g.checkout, c)) > 0:
 		return true
-	case !g.Lock.Request.HasFacts:
+	case !g.Verify.Request.HasFacts:
 		return false
 	case c.diff != "", len(catalog.Fetched) > 0:
 		return true

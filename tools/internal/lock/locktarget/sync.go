@@ -32,9 +32,9 @@ type SyncOptions struct {
 func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Report, error) {
 	o.optional = optional
 	defer debug.SetGCPercent(debug.SetGCPercent(300)) // parsing HCL produces much garbage and little live data
-	mirrorJSON := o.Lock.Request.MirrorJSON
+	mirrorJSON := o.Verify.Request.MirrorJSON
 	if mirrorJSON != "" {
-		mirrorJSON = filepath.Join(filepath.Dir(o.Lock.Lockfile), mirrorJSON)
+		mirrorJSON = filepath.Join(filepath.Dir(o.Verify.Lockfile), mirrorJSON)
 	}
 	release, err := o.reserve(ctx, mirrorJSON, !o.Check)
 	if err != nil {
@@ -51,7 +51,7 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 	}
 	catalog := newCatalog(g)
 	if !o.Check {
-		catalog.Source = o.Lock.Source
+		catalog.Source = o.Verify.Source
 	}
 	c, err := choose(ctx, &g, catalog, syncCommand)
 	if err != nil {
@@ -67,7 +67,7 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 	asked, verified := c, &verifier.Report{Rows: withFailedQueries(nil, catalog, c.plan)}
 	if o.Check {
 		report.Changed = append(report.Changed, staleFiles(g.checkout, c)...)
-	} else if needsLocking(g, catalog, c) || g.Lock.Request.HasFacts && lockfile.HasTheirSide(ctx, o.Lock.Lockfile) {
+	} else if needsLocking(g, catalog, c) || g.Verify.Request.HasFacts && lockfile.HasTheirSide(ctx, o.Verify.Lockfile) {
 		if verified, c, err = settle(ctx, &g, &v, catalog, c); err != nil {
 			return nil, err
 		}
@@ -114,7 +114,7 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 		return gathered{}, err
 	}
 	maps.Copy(co.facts, o.Modules)
-	o.Lock.Step("reading the workspace")
+	o.Verify.Step("reading the workspace")
 	r, err := loadRules(ctx, co, buildfiles.Options{IsCheck: o.Check, Prune: o.Prune, Moves: o.Moves})
 	if err != nil {
 		return gathered{}, err

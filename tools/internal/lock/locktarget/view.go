@@ -180,7 +180,7 @@ func unlocked(g gathered, c choice) (causes []string) {
 		causes = append(causes, "the versions in BUILD files")
 	}
 	if g.hasFacts && lacksFacts(c.manifest, g.facts) {
-		causes = append(causes, filepath.Base(g.Lock.Lockfile))
+		causes = append(causes, filepath.Base(g.Verify.Lockfile))
 	}
 	return causes
 }

@@ -48,7 +48,7 @@ func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions
 	book, targets := co.versions.roughBook(), r.workspace.Written().Unmanaged
 	units := tgunits.Options{Patterns: required.Patterns, Book: book, Remote: co.remote(), ReadTemplate: co.templateReader(ctx)}
 	selection, err := affected.Find(ctx, affected.Options{
-		Tree: r.tree, Units: units, Records: co.versions.book, Targets: targets, Base: o.Lock.Base, Ignore: ignore, Environ: os.Environ(),
+		Tree: r.tree, Units: units, Records: co.versions.book, Targets: targets, Base: o.Verify.Base, Ignore: ignore, Environ: os.Environ(),
 	})
 	if err != nil {
 		return nil, err

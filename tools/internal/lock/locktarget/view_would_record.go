@@ -27,7 +27,7 @@ type Forecast struct {
 // WouldRecord predicts which versions the lock target would record for the directory or unit dir. It sends no request and writes nothing.
 func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, dir string) (f Forecast, err error) {
 	o.optional, o.isForecast = optional, true
-	if o.Lock.Request.MirrorJSON == "" {
+	if o.Verify.Request.MirrorJSON == "" {
 		return f, nil
 	}
 	target, err := readLockTarget(ctx, o)
@@ -70,7 +70,7 @@ func WouldRecord(ctx context.Context, optional buildfiles.Targets, o Options, di
 // readLockTarget returns LockOptions with the lock target's requirements and lock_files, which it reads from the BUILD file. It serves
 // callers that Bazel has not started as that target.
 func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
-	target := LockOptions{Options: o, MirrorJSON: filepath.Join(filepath.Dir(o.Lock.Lockfile), o.Lock.Request.MirrorJSON)}
+	target := LockOptions{Options: o, MirrorJSON: filepath.Join(filepath.Dir(o.Verify.Lockfile), o.Verify.Request.MirrorJSON)}
 	co, err := open(ctx, o, target.MirrorJSON, false)
 	if err != nil {
 		return target, err
@@ -81,7 +81,7 @@ func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
 	}
 	var writesLockFiles bool
 	if target.Requirements, writesLockFiles = r.workspace.WrittenRequirements(); writesLockFiles {
-		target.Lock.DependencyLocks = lockFilesOf(target.Requirements)
+		target.Verify.DependencyLocks = lockFilesOf(target.Requirements)
 	}
 	return target, nil
 }

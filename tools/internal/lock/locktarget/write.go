@@ -24,15 +24,15 @@ import (
 //  3. MODULE.bazel.lock gets its facts, and then the .terraform.lock.hcl files their versions.
 //  4. The BUILD files get the new versions, which are locked by then.
 func write(ctx context.Context, g gathered, c choice, verified *verifier.Report, rules []buildtree.Change) (warnings []string, err error) {
-	editsLockfile := slices.ContainsFunc(verified.Edits, func(e verifier.Edit) bool { return e.Path == g.Lock.Lockfile })
-	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil {
+	editsLockfile := slices.ContainsFunc(verified.Edits, func(e verifier.Edit) bool { return e.Path == g.Verify.Lockfile })
+	if server := lockfile.FindServer(g.Executable, g.Verify.Lockfile); server != nil {
 		defer server.KeepSpare(ctx)
 		server.ClearNotice()
 		if len(verified.Failures) == 0 {
 			server.NoteLock(headOf(ctx, g))
 		}
 		if editsLockfile {
-			err = server.PrepareEdit(ctx, g.Lock.Notice)
+			err = server.PrepareEdit(ctx, g.Verify.Notice)
 		} else {
 			err = server.CheckStopped()
 		}
@@ -69,7 +69,7 @@ func write(ctx context.Context, g gathered, c choice, verified *verifier.Report,
 // removeLeftovers removes the temporary files of a killed run, which `git add --all` would commit. That run may have had other flags, so
 // this looks beside every file that any run can write.
 func removeLeftovers(g gathered, c choice) {
-	fsutil.RemoveLeftovers(g.dir, filepath.Base(g.Lock.Lockfile), filekind.Inventory, tgunits.RepoFile)
+	fsutil.RemoveLeftovers(g.dir, filepath.Base(g.Verify.Lockfile), filekind.Inventory, tgunits.RepoFile)
 	if g.record.path != "" {
 		fsutil.RemoveLeftovers(filepath.Dir(g.record.path), filepath.Base(g.record.path))
 	}

@@ -30,7 +30,7 @@ var (
 // deleted, Git ignores a new locked.tfversions, or a .terraform.lock.hcl would overrule an edited block. It does nothing in a check, or
 // without mirror_json.
 func checkWritable(ctx context.Context, g gathered, c choice) error {
-	if !g.writes || g.mirror.path == "" {
+	if !g.writes || g.isHandWritten() {
 		return nil
 	}
 	checks := []func(context.Context, gathered, choice) error{checkConvertible, checkFormerNotDeleted, checkNotDeleted, checkNotIgnored}
@@ -94,7 +94,7 @@ func checkNotDeleted(ctx context.Context, g gathered, c choice) error {
 // checkRecordsNotDeleted fails if a consumer's record has been deleted since HEAD, while its code still requires a source in that record,
 // unless --deleted names the directory. WouldRecord calls it too, so that the error also stops a Terraform plan.
 func checkRecordsNotDeleted(ctx context.Context, g gathered, consumers []*pin.Consumer) error {
-	tool, required := g.Lock.Request.Tool, map[string][]string{} // sources, by directory
+	tool, required := g.Verify.Request.Tool, map[string][]string{} // sources, by directory
 	for _, c := range consumers {
 		dir := c.LockDir()
 		if !c.IsRecorded() || c.FollowsCallers() || g.input.Now.Book[dir] != nil || g.input.IsDeleted(dir) {

@@ -27,7 +27,7 @@ func findBroken(t *buildtree.Tree, units []*unit, s stacks, stackDirs []*buildtr
 		}
 		messages := []string{err.Error(), "Repair " + d.Path + ". If it is a template, leave it out with --root=-//" + d.Path}
 		file := path.Join(d.Path, filekind.UnitFiles[0])
-		consumers = append(consumers, pin.NewUnit(file, &config.Directory{Errors: messages}, pin.Unit{}, pin.Scope{}, pin.Lock{}))
+		consumers = append(consumers, pin.NewUnit(file, &config.Directory{Errors: messages}, pin.Unit{}, pin.Scope{}, pin.DependencyLock{}))
 	}
 	for _, u := range units {
 		switch {

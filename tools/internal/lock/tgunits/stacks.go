@@ -289,7 +289,7 @@ func (s stacks) keepUnread(t *buildtree.Tree, e *terragrunt.Evaluator, o Options
 				unit := pin.Unit{Stack: path.Join(dir, filekind.StackFile)}
 				scope := pin.Scope{Gathered: true, IsMatched: o.Patterns.Match(dir), CopiesFrom: result.CopiesFrom[path.Dir(file)]}
 				result.Consumers = append(result.Consumers,
-					pin.NewUnit(file, &config.Directory{Errors: []string{err.Error()}}, unit, scope, pin.Lock{}))
+					pin.NewUnit(file, &config.Directory{Errors: []string{err.Error()}}, unit, scope, pin.DependencyLock{}))
 				break
 			}
 		}

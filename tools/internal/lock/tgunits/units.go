@@ -459,5 +459,5 @@ func (u *unit) consumer(t *buildtree.Tree, read *config.Directory, scope pin.Sco
 	known.IsEvaluated, known.HasInputs, known.HasRule = u.evaluation != nil, u.source.Inputs != nil, u.hasModuleRule()
 	known.IsUnserved = u.evaluation != nil && u.evaluation.unserved != "" && !u.hasOtherRegistry
 	isIgnored := u.isMatched && t.IsIgnored(u.lockFile())
-	return pin.NewUnit(u.UnitFile(), read, known, scope, pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored})
+	return pin.NewUnit(u.UnitFile(), read, known, scope, pin.DependencyLock{IsIgnored: isIgnored, IsUntracked: isIgnored})
 }

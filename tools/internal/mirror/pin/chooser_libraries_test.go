@@ -43,7 +43,7 @@ func (c collection) input(t *testing.T) Input {
 		for called := range strings.FieldsSeq(m.calls) {
 			read.Local = append(read.Local, config.Call{Address: called, Dir: strings.TrimPrefix(called, "test.")})
 		}
-		dir := NewDirectory(m.dir, read, Rule{Label: "//" + m.dir + ":module", Listed: true}, Scope{Gathered: !m.isCovered}, Lock{})
+		dir := NewDirectory(m.dir, read, Rule{Label: "//" + m.dir + ":module", Listed: true}, Scope{Gathered: !m.isCovered}, DependencyLock{})
 		if m.hasRoot {
 			NewRoot(dir, Rule{Label: "//" + m.dir + ":tf", Listed: true})
 		}
@@ -57,7 +57,7 @@ func (c collection) input(t *testing.T) Input {
 	}
 	if !c.handWritten {
 		f.Book = tfversions.Book{"others": {Blocks: tfversions.Blocks{{Kind: Provider, Source: widget, Version: locked[0]}}}}
-		in.Consumers = append(in.Consumers, NewDirectory("others", &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
+		in.Consumers = append(in.Consumers, NewDirectory("others", &config.Directory{}, Rule{}, Scope{Gathered: true}, DependencyLock{}))
 	}
 	for _, version := range locked {
 		f.Facts.Set(fact.VerifiedKeyOf(widget, version), struct{}{})

@@ -22,7 +22,7 @@ type app struct {
 	constraint string // empty: ~> 1.0
 	pins       string // of dev and prod; "-" for one without a rule
 	lockFile   string
-	lock       Lock
+	lock       DependencyLock
 	workspace  string // locked for others
 	upgrade    Upgrade
 	merge      []string // the pins of base, ours and theirs
@@ -68,7 +68,7 @@ func (a app) input(t *testing.T) Input {
 	}
 	in.Consumers = dir.withRoots()
 	for _, version := range minorVersions(a.workspace) {
-		in.Consumers = append(in.Consumers, NewDirectory("other"+version, &config.Directory{}, Rule{}, Scope{Gathered: true}, Lock{}))
+		in.Consumers = append(in.Consumers, NewDirectory("other"+version, &config.Directory{}, Rule{}, Scope{Gathered: true}, DependencyLock{}))
 	}
 	if a.merge != nil {
 		in.Merge = &Merge{Base: a.state(a.merge[0]), Ours: a.state(a.merge[1]), Theirs: a.state(a.merge[2])}
@@ -103,7 +103,7 @@ func describe(uses Uses) (all []string) {
 
 func TestChooseAll(t *testing.T) {
 	t.Parallel()
-	untracked := Lock{IsUntracked: true}
+	untracked := DependencyLock{IsUntracked: true}
 	all, onlyDev := Upgrade{All: true}, Upgrade{All: true, Roots: []string{"//app:dev"}}
 	named := Upgrade{Sources: map[string]string{widget: "1.1.0"}, Roots: []string{"//app:prod"}}
 	for name, c := range map[string]struct {
@@ -189,7 +189,7 @@ func TestLaterFailureChangesOnlyTheNextPlan(t *testing.T) {
 
 func TestNewPlanLeavesItsInput(t *testing.T) {
 	t.Parallel()
-	a := app{pins: "2 1", lockFile: "3", lock: Lock{IsUntracked: true}, upgrade: Upgrade{All: true}}
+	a := app{pins: "2 1", lockFile: "3", lock: DependencyLock{IsUntracked: true}, upgrade: Upgrade{All: true}}
 	in := a.input(t)
 	plan, err := NewPlan(t.Context(), in, a.catalog(in))
 	if err != nil {

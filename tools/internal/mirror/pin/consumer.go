@@ -20,7 +20,7 @@ type Consumer struct {
 	Config *config.Directory // its requirements, read with its versions of remote modules; nil without a configuration
 	Rule
 	Scope
-	Lock Lock
+	DependencyLock DependencyLock
 
 	IsRoot bool        // it is the rule of a root module, as opposed to a directory or a unit
 	Module *Consumer   // the directory that a root deploys; nil if sync does not manage that directory
@@ -69,8 +69,8 @@ type Scope struct {
 }
 
 // NewDirectory returns the consumer of a module's directory.
-func NewDirectory(dir string, read *config.Directory, rule Rule, scope Scope, lock Lock) *Consumer {
-	return &Consumer{Dir: dir, Config: read, Rule: rule, Scope: scope, Lock: lock}
+func NewDirectory(dir string, read *config.Directory, rule Rule, scope Scope, lock DependencyLock) *Consumer {
+	return &Consumer{Dir: dir, Config: read, Rule: rule, Scope: scope, DependencyLock: lock}
 }
 
 // NewRoot returns the consumer of a root module, and adds it to dir.Roots. dir is the directory that the root deploys, or nil if sync does
@@ -85,16 +85,16 @@ func NewRoot(dir *Consumer, rule Rule) *Consumer {
 }
 
 // NewUnit returns the consumer for the source of the Terragrunt unit that a file configures.
-func NewUnit(file string, read *config.Directory, unit Unit, scope Scope, lock Lock) *Consumer {
-	return &Consumer{Dir: file, Config: read, Unit: &unit, IsGenerated: true, Scope: scope, Lock: lock}
+func NewUnit(file string, read *config.Directory, unit Unit, scope Scope, lock DependencyLock) *Consumer {
+	return &Consumer{Dir: file, Config: read, Unit: &unit, IsGenerated: true, Scope: scope, DependencyLock: lock}
 }
 
-// WithLocks returns copies of the consumers, each with its Lock replaced by the one in locks. A constructor cannot get the complete Lock:
-// whether a file is written, linked or tracked depends on the other consumers, or takes one Git command for all.
-func WithLocks(consumers []*Consumer, locks map[*Consumer]*Lock) []*Consumer {
+// WithLocks returns copies of the consumers, each with its DependencyLock replaced by the one in locks. A constructor cannot get the
+// complete DependencyLock: whether a file is written, linked or tracked depends on the other consumers, or takes one Git command for all.
+func WithLocks(consumers []*Consumer, locks map[*Consumer]*DependencyLock) []*Consumer {
 	clones := cloneConsumers(consumers)
 	for i, c := range consumers {
-		clones[i].Lock = *locks[c]
+		clones[i].DependencyLock = *locks[c]
 	}
 	return clones
 }
@@ -329,9 +329,9 @@ func (c *Consumer) isDeployed() bool {
 	return c.Config.HasBackend || c.Config.HasProviderBlock
 }
 
-// Lock describes a directory's .terraform.lock.hcl. The zero value means that the file, if there is one, is the user's and is tracked. A
-// file that a run has generated supplies no versions, and is treated as missing.
-type Lock struct {
+// DependencyLock describes a directory's .terraform.lock.hcl. The zero value means that the file, if there is one, is the user's and is
+// tracked. A file that a run has generated supplies no versions, and is treated as missing.
+type DependencyLock struct {
 	IsWritten   bool // the lock target writes the file, because it has lock_files
 	IsUntracked bool // Git does not track the file, so other checkouts do not have it
 	IsIgnored   bool // Git ignores the file, so other checkouts never will
@@ -361,14 +361,14 @@ func (c *Consumer) ContradictedPins(lists map[string]Lists, tool provider.Tool) 
 }
 
 // hasLock reports whether a directory has a .terraform.lock.hcl, tracked or not, that no run has generated.
-func (c *Consumer) hasLock() bool { return len(c.Config.Locked) > 0 || c.Lock.IsEmpty }
+func (c *Consumer) hasLock() bool { return len(c.Config.Locked) > 0 || c.DependencyLock.IsEmpty }
 
 // isBound reports whether a directory has a .terraform.lock.hcl whose versions take precedence over the directory's pins.
-func (c *Consumer) isBound() bool { return c.hasLock() && !c.Lock.yields }
+func (c *Consumer) isBound() bool { return c.hasLock() && !c.DependencyLock.yields }
 
 // sharesLock reports whether one .terraform.lock.hcl decides the provider versions of all roots of a directory. It does if the lock target
 // writes the file, or if the file takes precedence over the pins.
-func (c *Consumer) sharesLock() bool { return c.Lock.IsWritten || c.isBound() }
+func (c *Consumer) sharesLock() bool { return c.DependencyLock.IsWritten || c.isBound() }
 
 // mayRequireMore reports whether a part of the configuration could not be read. Any provider in its .terraform.lock.hcl may then be
 // required.
@@ -383,7 +383,7 @@ func (c *Consumer) knowsAllOfLock() bool {
 	switch {
 	case c.IsRoot, !c.IsValid(), c.Unit != nil:
 		return false
-	case c.Lock.IsUntracked, c.Lock.IsLinked:
+	case c.DependencyLock.IsUntracked, c.DependencyLock.IsLinked:
 		return false
 	case c.mayRequireMore():
 		return false

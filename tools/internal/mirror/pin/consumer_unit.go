@@ -169,8 +169,8 @@ func (c *Consumer) excludesLocked(use Use) bool {
 // may need them. It does if a pattern matches the unit, the file is tracked, and lock_files does not write it. UnitEntries keeps such a
 // provider in the mirror until init removes it from the file.
 func (c *Consumer) keepsEntriesForState() bool {
-	isWritten := c.Lock.IsWritten || c.peer != nil && c.peer.Lock.IsWritten
-	return c.IsMatched && !c.Lock.IsUntracked && !isWritten
+	isWritten := c.DependencyLock.IsWritten || c.peer != nil && c.peer.DependencyLock.IsWritten
+	return c.IsMatched && !c.DependencyLock.IsUntracked && !isWritten
 }
 
 // LockDirOf returns the directory of a unit's file. It returns any other path as it is.
@@ -211,7 +211,7 @@ func (c *Consumer) lockedInSource(use Use) []string {
 	if c.Unit != nil && len(c.Unit.Leftover) > 0 {
 		return only(c.Unit.Leftover[use.Source])
 	}
-	return only(cmp.Or(c.Lock.InSource[use.Source], c.Config.LockedInSource[use.Source]))
+	return only(cmp.Or(c.DependencyLock.InSource[use.Source], c.Config.LockedInSource[use.Source]))
 }
 
 // SourceDir returns the directory of a unit's local source, or "".
@@ -225,7 +225,7 @@ func (c *Consumer) SourceDir(mirrorDir string) string {
 // RunsLockOfSource reports whether with_mirror gives a unit a provider's version from the .terraform.lock.hcl of its local source, whatever
 // its record says. It does if that file has the provider, and the unit is not bound by a file of its own.
 func (c *Consumer) RunsLockOfSource(source string) bool {
-	return c.Lock.InSource[source] != "" && !c.isBound()
+	return c.DependencyLock.InSource[source] != "" && !c.isBound()
 }
 
 // A stack file generates units as copies of a template. Each has its own versions, unless the template has a tracked lock file, which
@@ -243,7 +243,7 @@ func (c *Consumer) LockFile() string {
 // foreignVersion returns a provider's version in the consumer's .terraform.lock.hcl if that file belongs to a Git submodule, so that no
 // upgrade edits it. Otherwise it returns "".
 func (c *Consumer) foreignVersion(source string) string {
-	if !c.Lock.IsForeign {
+	if !c.DependencyLock.IsForeign {
 		return ""
 	}
 	return c.Config.Locked[source]

@@ -160,7 +160,9 @@ func (r *repository) readDirectory(name string, d directory, reading config.Opti
 	return consumers
 }
 
-func (d directory) lock() pin.Lock { return pin.Lock{IsUntracked: d.isUntracked, IsLinked: d.isLinked} }
+func (d directory) lock() pin.DependencyLock {
+	return pin.DependencyLock{IsUntracked: d.isUntracked, IsLinked: d.isLinked}
+}
 
 func unitFile(dir string) string { return path.Join(dir, "terragrunt.hcl") }
 
@@ -190,7 +192,7 @@ func (r *repository) readUnit(name string, d directory, reading config.Options) 
 	r.must(err)
 	unit := config.Unit{
 		File: r.abs(unitFile(name)), Line: 1, IsEvaluated: true, IsIgnored: func(string) bool { return false }, Checkout: r.top,
-		Lock: lock, ConvertsLock: true,
+		DependencyLock: lock, ConvertsLock: true,
 	}
 	known := pin.Unit{IsEvaluated: true, IsKnown: true, HasOwnFiles: d.hasMainTF, IsComplete: isLocal(d.source) && d.generates == ""}
 

@@ -21,7 +21,7 @@ import (
 //     fails. Only a registry module is downloaded, and its failure does not fail a hand-written module that calls it.
 //   - A recorded module is read again only under --refresh.
 //   - The failures of all choices count, including that of a provider which a lock file has only for a state (locktarget.excuseAdopted).
-//   - Of pin.Lock, only IsUntracked and IsLinked are set. So there are no lock_files, and no ignored or generated lock files.
+//   - Of pin.DependencyLock, only IsUntracked and IsLinked are set. So there are no lock_files, and no ignored or generated lock files.
 
 // lock runs //:providers_lock with some flags, such as "--upgrade --root=//dev". The run must pass. It also checks the invariant of the
 // package, so each row tests that too; see checkInvariant.
@@ -201,7 +201,7 @@ func avoidObstacles(catalog *pin.Catalog, plan *pin.Plan) bool {
 }
 
 func hasLinkedLock(consumers []*pin.Consumer) bool {
-	return slices.ContainsFunc(consumers, func(c *pin.Consumer) bool { return c.Lock.IsLinked })
+	return slices.ContainsFunc(consumers, func(c *pin.Consumer) bool { return c.DependencyLock.IsLinked })
 }
 
 // missingPackages returns facts that mark each platform as unavailable, for the provider versions that have failed for lack of a package.

@@ -153,7 +153,7 @@ func (w *recordWriter) record() *tfversions.Record {
 		r.Unit = w.withLeftovers(r.Unit, w.old.Unit)
 	}
 	r.Unit = r.Unit.Normal()
-	w.completeConsumers(r)
+	w.completeTargets(r)
 	return r
 }
 
@@ -168,9 +168,9 @@ func addProvider(r *tfversions.Record, b tfversions.Block) {
 	}
 }
 
-// completeConsumers finishes r.Targets, the sections of the directory's roots. It carries over the old blocks that stay, adds sections for
+// completeTargets finishes r.Targets, the sections of the directory's roots. It carries over the old blocks that stay, adds sections for
 // the roots that are gone, and leaves each section only the sources in which the root differs from its directory.
-func (w *recordWriter) completeConsumers(r *tfversions.Record) {
+func (w *recordWriter) completeTargets(r *tfversions.Record) {
 	for name, old := range w.old.Targets {
 		switch isPresent := slices.ContainsFunc(w.consumers, func(c *Consumer) bool { return c.section() == name && !c.follows() }); {
 		case isPresent, w.isIncomplete():

@@ -37,7 +37,7 @@ func (p *Plan) OverruledBlocks() (lines []string, err error) {
 	}
 	for _, c := range filter(p.Consumers, (*Consumer).IsReported) {
 		for _, use := range p.Versions[c].providers() {
-			if use.origin != LockFile || use.Version != p.Now.Locks[c.Dir][use.Source] || c.Directory().Lock.IsUntracked {
+			if use.origin != LockFile || use.Version != p.Now.Locks[c.Dir][use.Source] || c.Directory().DependencyLock.IsUntracked {
 				continue
 			}
 			o := overruling{use.Source, use.Version, use.joint.Newest(p.Now.recorded(c, use))}

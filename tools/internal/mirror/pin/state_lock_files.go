@@ -32,9 +32,9 @@ func (s *State) sharesLockedVersions(c *Consumer) bool {
 	switch {
 	case c.IsRoot: // the lock file belongs to the root's directory
 		return false
-	case !c.Listed, c.Lock.IsIgnored:
+	case !c.Listed, c.DependencyLock.IsIgnored:
 		return false
-	case c.Lock.IsUntracked: // a directory that has no list yet is new, and its first list adopts the versions of the file
+	case c.DependencyLock.IsUntracked: // a directory that has no list yet is new, and its first list adopts the versions of the file
 		return s.Lists[c.Label].IsAbsent()
 	}
 	return true

@@ -13,23 +13,24 @@ func TestMovesLock(t *testing.T) {
 	uses := func(version string, cause Cause) []Use {
 		return []Use{{Requirement: anyOne, Version: version, Cause: cause}}
 	}
-	upgraded, yielding := uses(newer, ByUpgrade), Lock{IsUntracked: true, yields: true}
+	upgraded, yielding := uses(newer, ByUpgrade), DependencyLock{IsUntracked: true, yields: true}
 	for name, c := range map[string]struct {
-		lock       Lock
+		lock       DependencyLock
 		dir, other []Use
 		want       bool
 	}{
-		"tracked and current":      {Lock{}, uses(older, ""), nil, false},
-		"tracked and stale":        {Lock{}, uses(newer, ByConstraint), nil, true},
+		"tracked and current":      {DependencyLock{}, uses(older, ""), nil, false},
+		"tracked and stale":        {DependencyLock{}, uses(newer, ByConstraint), nil, true},
 		"untracked and stale":      {yielding, uses(newer, ByConstraint), nil, false},
-		"untracked, without pins":  {Lock{IsUntracked: true}, upgraded, nil, true},
+		"untracked, without pins":  {DependencyLock{IsUntracked: true}, upgraded, nil, true},
 		"all roots are upgraded":   {yielding, upgraded, upgraded, true},
 		"one root stays behind":    {yielding, upgraded, uses(older, ""), false},
-		"ignored, and so not ours": {Lock{IsUntracked: true, IsIgnored: true, yields: true}, upgraded, upgraded, false},
-		"linked":                   {Lock{IsUntracked: true, IsLinked: true, yields: true}, upgraded, upgraded, false},
+		"ignored, and so not ours": {DependencyLock{IsUntracked: true, IsIgnored: true, yields: true}, upgraded, upgraded, false},
+		"linked":                   {DependencyLock{IsUntracked: true, IsLinked: true, yields: true}, upgraded, upgraded, false},
 	} {
 		root := &Consumer{}
-		dir := &Consumer{Config: &config.Directory{Locked: map[string]string{anyOne.Source: older}}, Lock: c.lock, Roots: []*Consumer{root}}
+		read := &config.Directory{Locked: map[string]string{anyOne.Source: older}}
+		dir := &Consumer{Config: read, DependencyLock: c.lock, Roots: []*Consumer{root}}
 		if got := (Versions{dir: c.dir, root: c.other}).movesLock(dir); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

@@ -111,7 +111,7 @@ func (s *Set) Consumers(generating bool, scopeOf func(dir, label string, read *c
 	}
 	for _, d := range s.Modules {
 		isIgnored := s.tree.IsIgnored(path.Join(d.Path, buildtree.DependencyLock))
-		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored}
+		lock := pin.DependencyLock{IsIgnored: isIgnored, IsUntracked: isIgnored}
 		own := describe("", d, d, cmp.Or(d.ModuleRules...))
 		if d.ModuleName != "" {
 			own.Label = d.Label(d.ModuleName)
