@@ -192,7 +192,7 @@ func (r *repository) readUnit(name string, d directory, reading config.Options) 
 	r.must(err)
 	unit := config.Unit{
 		File: r.abs(unitFile(name)), Line: 1, IsEvaluated: true, IsIgnored: func(string) bool { return false }, Checkout: r.top,
-		DependencyLock: lock, ConvertsLock: true,
+		Lock: lock, ConvertsLock: true,
 	}
 	known := pin.Unit{IsEvaluated: true, IsKnown: true, HasOwnFiles: d.hasMainTF, IsComplete: isLocal(d.source) && d.generates == ""}
 
