@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/parallel"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // installedModules returns the remote modules that the last init has installed, for each directory that has no record yet.
@@ -62,16 +63,16 @@ func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 	case remote >= 0:
 		copies = copiesOfRemote(c.Config.Calls[remote].Source, g.Verify.Request.Tool)
 	case local >= 0:
-		source := g.abs(c.CalledDir(c.Config.Local[local], g.input.Now.MirrorDir))
-		if copies = copiesOfLocal(source); source != dir && c.Unit.Stack == "" {
+		source := c.CalledDir(c.Config.Local[local], g.input.Now.MirrorDir)
+		if copies = copiesOfLocal(g.spellings(source)); g.abs(source) != dir && c.Unit.Stack == "" {
 			break
 		}
 		fallthrough // a unit without a source stands for itself, or for its template. An older Terragrunt runs it in place
 	default:
-		dirs, copies = []string{dir}, append(copies, copiesOfLocal(dir)...)
+		dirs, copies = []string{dir}, append(copies, copiesOfLocal(g.spellings(c.LockDir()))...)
 	}
 	downloads := fsutil.Absolute(dir, cmp.Or(g.DownloadDir, terragrunt.CacheDir))
-	units := []string{terragrunt.Hash(dir)}
+	units := xslices.Map(g.spellings(c.LockDir()), terragrunt.Hash)
 	if g.DownloadDir == "" { // no other unit's copies are there, so any spelling of its path may have been hashed
 		units = fsutil.Names(downloads)
 	}
@@ -81,6 +82,19 @@ func workingDirs(g gathered, c *pin.Consumer) (dirs []string) {
 		}
 	}
 	return dirs
+}
+
+// spellings returns the absolute paths under which Terragrunt may have met a directory of the workspace. It hashes a path as the shell
+// spells it, so a checkout behind a symbolic link has other copies than its real path would.
+func (co checkout) spellings(name string) []string {
+	paths := []string{co.abs(name), fsutil.RealPath(co.abs(name)), filepath.Join(filepath.Dir(co.Verify.Lockfile), name)}
+	for dir, _ := os.Getwd(); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if fsutil.RealPath(dir) == co.dir {
+			paths = append(paths, filepath.Join(dir, name))
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }
 
 // copiesOfRemote returns the paths under which Terragrunt may have cached a remote source, relative to the unit's part of the download
@@ -101,8 +115,8 @@ func copiesOfRemote(text string, tool provider.Tool) (copies []string) {
 
 // copiesOfLocal returns the paths under which Terragrunt may have cached the local directory source, relative to the unit's part of the
 // download directory. Terragrunt copies the part before a "//", so there is a path for each parent.
-func copiesOfLocal(source string) (copies []string) {
-	for _, dir := range slices.Compact([]string{source, fsutil.RealPath(source)}) {
+func copiesOfLocal(spellings []string) (copies []string) {
+	for _, dir := range spellings {
 		for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
 			address := url.URL{Scheme: "file", Path: path.Join("/", filepath.ToSlash(top))}
 			copies = append(copies, path.Join(terragrunt.Hash(address.String()), fsutil.Relative(top, dir)))
