@@ -17,11 +17,16 @@ import (
 // target, it returns only directories under a pattern, since the user has listed the others on purpose.
 func brokenConsumers(g gathered, catalog *pin.Catalog, c, final choice, rows []verifier.Row) (broken []*pin.Consumer) {
 	failed := failedEntries(g, c.command, rows)
-	for i, consumer := range c.plan.Consumers {
+	// The two plans may differ in their consumers, if a stack's template was held back.
+	isIncomplete := map[string]bool{}
+	for _, consumer := range final.plan.Consumers {
+		isIncomplete[consumer.Name()] = final.plan.Versions.IsIncomplete(consumer)
+	}
+	for _, consumer := range c.plan.Consumers {
 		if consumer.IsRoot || c.command == lockCommand && !consumer.IsMatched {
 			continue
 		}
-		if c.plan.Upgrade.IsRequested() && !final.plan.Versions.IsIncomplete(final.plan.Consumers[i]) {
+		if c.plan.Upgrade.IsRequested() && !isIncomplete[consumer.Name()] {
 			continue
 		}
 		needs := func(e pin.Entry) bool { return c.plan.Needs(consumer, e) }
