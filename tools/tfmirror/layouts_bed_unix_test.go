@@ -267,7 +267,7 @@ func (c layoutCell) mirrored() []string {
 	if !c.has("bundle") {
 		if c.has("older") {
 			c.fetch("older/bin/terraform", c.olderScript())
-			flags = append(flags, olderFlags(c.fetch("older/package.json", "{}"), "")...)
+			flags = append(flags, olderFlags(c.fetch("older/package.json", "{}"), sumOf([]byte(c.contents[olderTool])))...)
 		}
 		return c.withMirror(append(flags, "--locked")...)
 	}

@@ -30,10 +30,11 @@ func TestDirectoryWithoutABackendGetsItsVersionsBack(t *testing.T) {
 	}
 }
 
-func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
+// A branch's commit lasts only while the directory calls that branch.
+func TestDirectoryWithoutABackendReturnsToTheTip(t *testing.T) {
 	testtools.Long(t)
 	t.Parallel()
-	for _, dir := range []string{"dev", "prod"} {
+	for dir, want := range map[string]string{"dev": "dev:untried prod:old", "prod": "dev:tried prod:untried"} {
 		t.Run(dir, func(t *testing.T) {
 			w := newSplitBranchTeam(t)
 			call := moduletest.Call("shared", w.source, "")
@@ -44,7 +45,7 @@ func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
 			w.lockAndCommit()
 			w.write(dir+"/main.tf", call)
 			w.relock()
-			w.expectCommits("dev:tried prod:old")
+			w.expectCommits(want)
 		})
 	}
 }

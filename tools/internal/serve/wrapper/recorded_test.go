@@ -21,6 +21,7 @@ func TestLockedRefusesWhatTheLockFileLacks(t *testing.T) {
 		}
 	}
 	w.saveIndex()
+	w.index.Packages = slices.DeleteFunc(w.index.Packages, func(p stage.Package) bool { return p.Version == newer })
 	w.index.Modules = slices.DeleteFunc(w.index.Modules, func(m stage.RemoteModule) bool { return m.Version == newer })
 	w.saveFacts(w.top)
 	refusal := withmirror.ErrUnrecorded.Error()

@@ -20,6 +20,7 @@ func verifiedCheckout(t *testing.T) checkout {
 	i := slices.IndexFunc(w.index.Packages, func(p stage.Package) bool { return p.Version == older })
 	w.index.Packages[i].SHA256 = w.releases["demo "+older].SHA256(platform)
 	w.saveIndex()
+	w.saveFacts(w.top)
 	w.write("main.tf", requires("demo", older)+resource("demo_file", "a", "one"))
 	w.flags = append(w.flags, "--locked")
 	return w
