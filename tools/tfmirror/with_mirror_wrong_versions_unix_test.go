@@ -116,7 +116,7 @@ func TestPlanBeforeTheFirstLockKeepsInstalledModules(t *testing.T) {
 		c.stops(records.ErrLacking, dir, run("terraform plan")...)
 		c.stops(records.ErrLacking, dir, run("terraform init")...)
 	}
-	c.passes(c.observe("excluded", run("terraform plan")...))
+	c.passes(c.observe("excluded", run("terraform init; terraform plan")...))
 	c.lock(0)
 	for dir, version := range map[string]string{"behind": "1.0.0", "nested": "1.0.0", "prod": "1.1.0"} {
 		c.expectOnlyVersion(dir, "subnet", version)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -42,9 +41,6 @@ func appendSummary(name string, r *locktarget.LockReport, tool provider.Tool) er
 		slices.Sort(lines)
 		return slices.Compact(lines)
 	})
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(os.Getenv("BUILD_WORKING_DIRECTORY"), name)
-	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/start/evaluation"
 	"rules_tf_mirror/tools/internal/serve/start/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/params"
@@ -41,8 +42,11 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 	}}
 	if c.Command[0] == shortcommand.Lock {
 		command, err := lockCommandOf(ctx, c)
-		if err != nil {
-			return env.resumeScript(request, err)
+		if reason := err; reason != nil {
+			if request, err = env.prepareForBazel(ctx, request); err != nil {
+				return err
+			}
+			return env.resumeScript(request, reason)
 		}
 		_, _ = warnings.WriteTo(env.stderr) // like every other message
 		return env.runLockCommand(ctx, c, command)
@@ -74,8 +78,10 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 
 // resumeScript has the script ask Bazel. It prints only the first line of the reason, because Bazel words any advice.
 func (env *environment) resumeScript(request shortcommand.Request, reason error) error {
-	if line, _, _ := strings.Cut(reason.Error(), "\n"); request.ShowsReason() {
-		env.say("Bazel is needed: %s", strings.ReplaceAll(line, request.Workspace+"/", ""))
+	line, _, _ := strings.Cut(strings.ReplaceAll(reason.Error(), request.Workspace+"/", ""), "\n")
+	debuglog.Print("Bazel is needed", "command", request.Command[0], "because", line)
+	if request.ShowsReason() {
+		env.say("Bazel is needed: %s", line)
 	}
 	script := request.Refusal()
 	return env.replace(script[0], script, os.Environ())
@@ -154,6 +160,9 @@ func openOnFullDisk(ctx context.Context, settings wrapper.Settings) (m openedMir
 func (env *environment) runShortWithMirror(ctx context.Context, c start.Command, settings wrapper.Settings) error {
 	flags := withMirrorFlags{usage: shortcommand.WithMirror}
 	cmd := flags.newCommand(func(ctx context.Context, command []string) (err error) {
+		if flags.listsPrivate {
+			return env.printPrivateChecksums(c.Workspace)
+		}
 		settings.Quiet, settings.OnlyLocked, settings.Shell.OnlyLocked = flags.quiet, flags.onlyLocked, flags.onlyLocked
 		if settings, err = env.withLockfileCheckedFor(ctx, c, settings); err != nil {
 			return err

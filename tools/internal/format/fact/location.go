@@ -3,6 +3,7 @@ package fact
 import (
 	"cmp"
 	"encoding/json"
+	"strings"
 )
 
 // WithoutURL returns the package as it is recorded if its URL came through a user's host block.
@@ -62,3 +63,13 @@ func SameContent(key string, recorded, found json.RawMessage) bool {
 	isUnambiguous := Same(recorded, Encode(old)) // Go ignores the case of member names, and Bazel does not
 	return isUnambiguous && old.SHA256 == now.SHA256 && (old.LacksURL() || now.LacksURL() && old.Mirror == "")
 }
+
+// IsPublic reports whether the package is known to need no login. GitHub serves no private release at such a URL.
+func (p Package) IsPublic() bool {
+	isGitHubRelease := strings.HasPrefix(p.DownloadURL, "https://github.com/") && strings.Contains(p.DownloadURL, "/releases/download/")
+	return isGitHubRelease || strings.HasPrefix(p.DownloadURL, "https://releases.hashicorp.com/")
+}
+
+// IsPublic reports whether the package is known to need no login. It has both a commit and a URL only if its Git host has served the
+// archive without one.
+func (p ModulePackage) IsPublic() bool { return p.Commit != "" && p.DownloadURL != "" }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,25 +16,20 @@ import (
 // Bazel overwrites the lockfile in place, so a full disk cuts it off. What is lost was in the file before that command: in Git's index, or
 // in what lock or sync has written since.
 
-// CutOffSuffix names the file to which tools/installer/short_command.sh has moved such a lockfile, so that Bazel can start.
-const CutOffSuffix = ".cut-off"
-
-// IsRepairInterrupted reports whether tflock has moved a lockfile aside, and nothing has written it since. The script asks likewise.
-func IsRepairInterrupted(path string) bool {
-	aside, err := os.Stat(path + CutOffSuffix)
-	if err != nil {
-		return false
-	}
-	present, err := os.Stat(path)
-	return err != nil || !present.ModTime().After(aside.ModTime())
+// isCutOff reports whether a lockfile is empty, or lacks the line that closes its first one. short_command.sh refuses such a file.
+func isCutOff(text []byte) bool {
+	first, _, _ := bytes.Cut(text, []byte("\n"))
+	return len(text) == 0 || string(bytes.TrimSpace(first)) == "{" && !bytes.Contains(text, []byte("\n}"))
 }
 
-// spareFile, in the output base, has the result of indexEntry, a NUL, and the lockfile as lock or sync has last left it.
-const spareFile = "tfmirror_spare_lockfile"
+// spareFile, among the notes about a checkout, has the result of indexEntry, a NUL, and the lockfile as lock or sync has last left it.
+const spareFile = "spare_lockfile"
 
 // KeepSpare copies the lockfile. Nothing else has a signer or a checksum that is locked, but not staged yet.
-func (s *Server) KeepSpare(ctx context.Context) {
-	_, _ = fsutil.Update(filepath.Join(s.outputBase, spareFile), []byte(indexEntry(ctx, s.lockfile)+"\x00"+fsutil.Load(s.lockfile)))
+func KeepSpare(ctx context.Context, path string) {
+	if spare := noteAbout(path, spareFile); spare != "" && os.MkdirAll(filepath.Dir(spare), 0o755) == nil {
+		_, _ = fsutil.Update(spare, []byte(indexEntry(ctx, path)+"\x00"+fsutil.Load(path)))
+	}
 }
 
 // indexEntry returns a text that changes whenever Git writes or stages a file, because it includes the time stamps in the index.
@@ -49,34 +42,21 @@ func indexEntry(ctx context.Context, path string) string {
 	return entry
 }
 
-// Repair writes the lockfile from the one that tflock has moved aside, if there is one. executable is that of the lock target.
-func Repair(ctx context.Context, executable, path string) (isRepaired bool, err error) {
-	cutOff, err := os.ReadFile(path + CutOffSuffix)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	} else if err != nil {
-		return false, err
-	}
+// repair returns the whole text of the lockfile at path, which is cut off. That is nil if the file has never had any content.
+func repair(ctx context.Context, path string, cutOff []byte) []byte {
 	wholeLines := cutOff[:bytes.LastIndexByte(cutOff, '\n')+1] // half a number would be valid
-	if text := complete(wholeLines, lastWholeFile(ctx, executable, path), fileDepth); text != "" {
-		_, err = fsutil.Update(path, []byte(text+"\n"))
-	} else {
-		err = os.RemoveAll(path) // it has never had any content, and Bazel writes a new one
+	if text := complete(wholeLines, lastWholeFile(ctx, path), fileDepth); text != "" {
+		return []byte(text + "\n")
 	}
-	if err != nil {
-		return false, err
-	}
-	return true, os.Remove(path + CutOffSuffix)
+	return nil
 }
 
 // lastWholeFile returns the spare copy, unless the user has staged or restored the lockfile since, or has switched to another one. It skips
 // an invalid file, because `git add` also takes one that is cut off.
-func lastWholeFile(ctx context.Context, executable, path string) value {
-	if s := FindServer(executable, path); s != nil {
-		spare, isCurrent := strings.CutPrefix(fsutil.Load(filepath.Join(s.outputBase, spareFile)), indexEntry(ctx, path)+"\x00")
-		if file := valueOf([]byte(spare)); isCurrent && file.text != "" {
-			return file
-		}
+func lastWholeFile(ctx context.Context, path string) value {
+	spare, isCurrent := strings.CutPrefix(fsutil.Load(noteAbout(path, spareFile)), indexEntry(ctx, path)+"\x00")
+	if file := valueOf([]byte(spare)); isCurrent && file.text != "" {
+		return file
 	}
 	for _, source := range []string{":0", ":2", "HEAD"} {
 		if file := valueOf(textIn(ctx, path, source)); file.text != "" {

@@ -22,17 +22,16 @@ func TestCompleteAtEveryLine(t *testing.T) {
 	}
 }
 
-// fullDisk is a workspace with the output base of its lock target.
+// fullDisk is a workspace.
 type fullDisk struct {
 	*testing.T
-	dir, path, executable string
+	dir, path string
 }
 
 func newFullDisk(t *testing.T, staged string) fullDisk {
 	t.Parallel()
-	dir, outputBase := t.TempDir(), t.TempDir()
-	d := fullDisk{t, dir, filepath.Join(dir, "MODULE.bazel.lock"), filepath.Join(outputBase, "execroot", "_main", "providers_lock")}
-	writeFile(t, filepath.Join(outputBase, "DO_NOT_BUILD_HERE"), dir)
+	dir := t.TempDir()
+	d := fullDisk{t, dir, filepath.Join(dir, "MODULE.bazel.lock")}
 	runGit(t, dir, "init", "--quiet")
 	if staged != "" {
 		runGit(t, dir, "add", writeFile(t, d.path, staged))
@@ -40,18 +39,27 @@ func newFullDisk(t *testing.T, staged string) fullDisk {
 	return d
 }
 
-func (d fullDisk) lock(text string) {
-	FindServer(d.executable, writeFile(d, d.path, text)).KeepSpare(d.Context())
-}
+func (d fullDisk) lock(text string) { KeepSpare(d.Context(), writeFile(d, d.path, text)) }
 
 // expectRepair cuts a text off behind a part of it.
 func (d fullDisk) expectRepair(text, last, want string) {
 	d.Helper()
-	writeFile(d, d.path+CutOffSuffix, text[:strings.Index(text, last)+len(last)])
+	writeFile(d, d.path, text[:strings.Index(text, last)+len(last)])
 	for _, wantRepair := range []bool{true, false} {
-		isRepaired, err := Repair(d.Context(), d.executable, d.path)
-		if got := fsutil.Load(d.path); err != nil || isRepaired != wantRepair || got != want {
-			d.Fatalf("behind %q: got %v, %v and:\n%s\nwant:\n%s", last, isRepaired, err, got, want)
+		prepared, err := Prepare(d.Context(), d.path, ID{})
+		if got := fsutil.Load(d.path); err != nil || prepared.WasCutOff != wantRepair || got != want {
+			d.Fatalf("behind %q: got %+v, %v and:\n%s\nwant:\n%s", last, prepared, err, got, want)
+		}
+	}
+}
+
+func TestIsCutOff(t *testing.T) {
+	for text, want := range map[string]bool{
+		"": true, "{": true, "{\n  \"facts\": {\n    \"a": true, "{\r\n  \"facts\": {\r\n  }": true,
+		"{\n  \"facts\": {}\n}\n": false, "{\r\n}": false, `{"facts": {}}`: false,
+	} {
+		if got := isCutOff([]byte(text)); got != want {
+			t.Errorf("%q: got %v", text, got)
 		}
 	}
 }

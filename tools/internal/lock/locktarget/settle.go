@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 )
 
 // A choice can reveal something that changes the choice. For example, only the download of dev's new module shows which providers it needs,
@@ -31,7 +32,7 @@ import (
 // ones.
 func settle(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin.Catalog, c choice) (*verifier.Report, choice, error) {
 	var rows []verifier.Row
-	for {
+	for round := 1; ; round++ {
 		if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
 			return nil, c, err
 		}
@@ -52,7 +53,10 @@ func settle(ctx context.Context, g *gathered, v *verifier.Verifier, catalog *pin
 			hasNewObstacle = catalog.HoldBack(c.plan, report.Facts, report.Failures)
 		}
 		hasOtherCalls := g.Verify.Mode == verifier.Write && catalog.CorrectCalls(report.Facts) // a check judges the choice by the recorded ones
+		debuglog.Print("verified the selected versions", "round", round, "failures", len(report.Failures),
+			"selects_again_for_an_obstacle", hasNewObstacle, "selects_again_for_other_nested_calls", hasOtherCalls)
 		if !hasNewObstacle && !hasOtherCalls {
+			catalog.LogVersions(c.plan)
 			report.Rows = rows
 			excuseAdopted(report, c)
 			return report, c, nil

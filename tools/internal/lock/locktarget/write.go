@@ -26,7 +26,7 @@ import (
 func write(ctx context.Context, g gathered, c choice, verified *verifier.Report, rules []buildtree.Change) (warnings []string, err error) {
 	editsLockfile := slices.ContainsFunc(verified.Edits, func(e verifier.Edit) bool { return e.Path == g.Verify.Lockfile })
 	if server := lockfile.FindServer(g.Executable, g.Verify.Lockfile); server != nil {
-		defer server.KeepSpare(ctx)
+		defer lockfile.KeepSpare(ctx, g.Verify.Lockfile)
 		server.ClearNotice()
 		if len(verified.Failures) == 0 {
 			server.NoteLock(headOf(ctx, g))

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan/heldlog"
 	"rules_tf_mirror/tools/internal/serve/fastplan/schemacache"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -56,6 +57,7 @@ func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast b
 	}
 	if err != nil {
 		p.Close()
+		debuglog.Print("the command is not sped up", "reason", err)
 		if p.facts.Mode.Explains() {
 			p.facts.sayNotUsed(err)
 		}

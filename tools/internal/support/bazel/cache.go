@@ -1,6 +1,7 @@
 package bazel
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -19,4 +20,19 @@ func CachedArchives(executable string, caches []string, sha256 string) (files []
 		files = append(files, filepath.Join(cache, "content_addressable/sha256", sha256, "file"))
 	}
 	return files
+}
+
+// Stamps returns the package.json of each repository that our extension has fetched into the output base of a target's executable.
+func Stamps(executable string) (stamps []string, _ error) {
+	outputBase, _, isOutput := strings.Cut(filepath.ToSlash(executable), "/execroot/")
+	if !isOutput {
+		return nil, fmt.Errorf("%s is not in an output base of Bazel", executable)
+	}
+	external := filepath.Join(outputBase, "external")
+	for _, name := range fsutil.Names(external) {
+		if stamp := filepath.Join(external, name, "package.json"); strings.Contains(name, "tf_repositories") && fsutil.Exists(stamp) {
+			stamps = append(stamps, stamp)
+		}
+	}
+	return stamps, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -66,6 +67,7 @@ func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
 		cmd.Stdin = strings.NewReader(r.Input)
 	}
 	stdout, stderr, err := r.capture(cmd)
+	debuglog.Print("git", "arguments", strings.Join(args, " "), "in", r.Dir, "error", err) // Flags and Env may have a login
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}

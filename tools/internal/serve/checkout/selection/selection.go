@@ -59,6 +59,18 @@ const (
 	Retained                 // likewise, and the directory has it already
 )
 
+// String explains a reason in the debug log.
+func (r Reason) String() string {
+	return [...]string{
+		LockFile:   "its .terraform.lock.hcl has that version",
+		SourceFile: "the .terraform.lock.hcl of the unit's source has that version",
+		Locked:     "that version is locked for it",
+		Disputed:   "its targets have different versions, and that is the newest allowed one",
+		Unrecorded: "no version is locked for it, so the mirror decides",
+		Retained:   "no version is locked for it, and that one is installed",
+	}[r]
+}
+
 // Choice is a selected version, which is empty if the mirror has no allowed one.
 type Choice struct {
 	Version string

@@ -145,7 +145,7 @@ func (r Baseline) FindUnreadable() string {
 		return name
 	}
 	file := filepath.Join(r.Workspace, bazelLockfile)
-	if text, err := os.ReadFile(file); err == nil && !json.Valid(text) || lockfile.IsRepairInterrupted(file) {
+	if text, err := os.ReadFile(file); err == nil && !json.Valid(text) {
 		return bazelLockfile
 	}
 	return ""

@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/checkout/records"
 	"rules_tf_mirror/tools/internal/serve/checkout/selection"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 )
@@ -112,6 +113,7 @@ func (l *Locked) chooseVersion(call config.Call, source module.Source, present s
 		factors.Locked, factors.Matching, factors.LacksBlock = nil, present, true
 		selected = selection.Select(factors)
 	}
+	debuglog.Print("version to run", "directory", l.dir, "source", r.Source, "version", selected.Version, "because", selected.Reason)
 	switch pkg := packages[selected.Version]; {
 	case pkg == nil && selected.Version != "" && !l.isTarget:
 		return choice{}, cmp.Or(refusal(r.Constraint), refusal(selected.Version), l.Records.Lacking(r.Source, selected.Version))

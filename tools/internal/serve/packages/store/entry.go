@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -99,11 +100,19 @@ func (s *Store) fillAll(ctx context.Context, entries []entry) error {
 	if s.Exported != nil {
 		return s.Exported.check(entries...)
 	}
-	entries = slices.DeleteFunc(entries, s.isReady)
+	entries = slices.DeleteFunc(entries, func(e entry) bool {
+		isReady := s.isReady(e)
+		if isReady {
+			e.log("the store has the package")
+		}
+		return isReady
+	})
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(s.Archives.sizeOf(b), s.Archives.sizeOf(a)) })
 	makeRoom := sync.OnceFunc(func() { s.evict(entries) })
 	return inParallel(entries, func(e entry) error { return s.explain(e, s.fill(ctx, e, makeRoom)) })
 }
+
+func (e entry) log(message string) { debuglog.Print(message, "package", e.name, "in", e.dir) }
 
 // inParallel visits each directory once. Two modules may have the same package.
 func inParallel(entries []entry, visit func(entry) error) error {
@@ -128,10 +137,12 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	defer lock.Close()
 	_, err := lock.TryLockContext(ctx, lockPollInterval)
 	if e.isIntact() { // then it also serves a user who cannot write to the store
+		e.log("the store has the package")
 		e.mark()
 		return context.Cause(ctx)
 	}
 	if err == nil {
+		e.log("the store lacks the package, so its archive is unpacked")
 		makeRoom()
 		err = s.fillFromAny(ctx, e)
 	}

@@ -250,7 +250,6 @@ func TestBazelDecides(t *testing.T) {
 		"a conflict":             appends("providers.json", "\n<<<<<<< a\n=======\n>>>>>>> b"),
 		"no lock file":           removes("MODULE.bazel.lock"),
 		"a cut-off lock file":    replaces("MODULE.bazel.lock", "\n}", ""),
-		"an interrupted repair":  appends("MODULE.bazel.lock.cut-off", ""),
 		"a fact that would change": func(b *bed) {
 			b.Write("providers.json", `["acme/widget:~> 1.0", {"locked": "resolve/`+evaluationtest.Widget+`/~> 1.0", "version": "1.0.0"}]`)
 		},

@@ -70,16 +70,18 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 // readFacts returns the extension's facts in MODULE.bazel.lock. It fails if that file is missing, empty or cut off by an interrupted
 // repair, even if nothing has to be locked.
 func (c checkout) readFacts() (fact.Facts, error) {
-	file := filepath.Join(c.Workspace, lockfileName)
-	if c.files.watch(file + lockfile.CutOffSuffix); lockfile.IsRepairInterrupted(file) {
-		return nil, unsupported("a repair of %s was interrupted", lockfileName)
-	}
+	file, id := Lockfile(c.Workspace)
 	text, err := c.files.read(file)
 	if err != nil || strings.TrimSpace(text) == "" {
 		return nil, unsupported("%s is missing or empty", lockfileName)
 	}
-	id, _ := lockfile.ParseID(extensionID) // it is valid
 	return lockfile.ParseFacts(file, []byte(text), id)
+}
+
+// Lockfile returns the path of a workspace's MODULE.bazel.lock, and the ID of our extension in it.
+func Lockfile(workspace string) (string, lockfile.ID) {
+	id, _ := lockfile.ParseID(extensionID) // it is valid
+	return filepath.Join(workspace, lockfileName), id
 }
 
 // callExtension calls the extension's implementation with the root module's tags, and returns the facts that Bazel would write. The

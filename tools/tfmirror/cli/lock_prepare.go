@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/serve/start/evaluation"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
+)
+
+// This file has what tflock needs besides the lock target: a lock file from which Bazel can start, and the user's working directory.
+
+// prepareForBazel merges or repairs the lock file before tflock starts Bazel, which can read neither conflict markers nor half a file. If
+// there was such a need, the returned request tells the script and the lock target. With a flag such as --check or --upgrade, the user
+// expects no merge, so the script refuses a damaged file instead.
+func (env *environment) prepareForBazel(ctx context.Context, request shortcommand.Request) (shortcommand.Request, error) {
+	var flags lockFlags
+	set := lockCommandWith(nil, &flags).Flags()
+	isValid := set.Parse(request.Command[1:]) == nil && set.NArg() == 0
+	isPlain := set.NFlag() == 0 || set.NFlag() == 1 && set.Changed("moved") // a merge may need --moved
+	if !isValid || !isPlain || request.Bazel == "" {
+		return request, nil
+	}
+	// The markers of the lock file must stay until Bazel can start, since they keep other commands from saving what our side gives.
+	if git.FindConflict([]byte(fsutil.Load(filepath.Join(request.Workspace, "MODULE.bazel")))) != nil {
+		return request, fail(codeNotRun, errors.New("MODULE.bazel has a merge conflict. Resolve it, then run tflock again"))
+	}
+	path, id := evaluation.Lockfile(request.Workspace)
+	prepared, err := env.prepareLockfile(ctx, path, id)
+	if prepared.WasCutOff || prepared.IsInMerge {
+		request.Command = append(slices.Clone(request.Command), fmt.Sprintf("--merge-step=%d", lockfile.SecondStep))
+	}
+	return request, err
+}
+
+// prepareUnderBazel is prepareForBazel for a merge that also upgrades rules_tf_mirror. The script has then kept our side of the lock file
+// to build this helper, and restores the conflict after an error.
+func (env *environment) prepareUnderBazel(ctx context.Context, o verifier.Options) error {
+	if err := lockfile.CheckTheirSide(ctx, o.Lockfile); err != nil {
+		return failToPrepare(err)
+	}
+	_, err := env.prepareLockfile(ctx, o.Lockfile, o.Extension)
+	return err
+}
+
+func (env *environment) prepareLockfile(ctx context.Context, path string, id lockfile.ID) (lockfile.Prepared, error) {
+	top := filepath.Dir(path)
+	release, err := fsutil.LockDir(ctx, top, func() { env.say("waiting for another run that locks %s", top) })
+	if err != nil {
+		return lockfile.Prepared{}, failRun(err)
+	}
+	defer release()
+	prepared, err := lockfile.Prepare(ctx, path, id)
+	switch {
+	case err != nil:
+		return prepared, failToPrepare(err)
+	case prepared.WasCutOff:
+		env.say("repaired MODULE.bazel.lock, which was cut off")
+	case prepared.HadMarkers:
+		env.say("merged the two sides of MODULE.bazel.lock")
+	}
+	if len(prepared.Unmerged) > 0 {
+		env.warn([]string{lockfile.UnmergedWarning(prepared.Unmerged)})
+	}
+	return prepared, nil
+}
+
+func failToPrepare(err error) error {
+	if errors.Is(err, lockfile.ErrUnknownSide) {
+		err = fmt.Errorf("%w. See docs/reference/locking.md#merges in the manual. .rules_tf_mirror/README.md says where that is", err)
+	}
+	return fail(codeNotRun, err)
+}
+
+// enterCallersDirectory changes to where the user has typed tflock, because the script starts Bazel at the top of the workspace. Outside
+// the workspace it refuses a relative pattern, which would select other directories than the user means.
+func (f lockFlags) enterCallersDirectory() error {
+	dir, top := os.Getenv(shortcommand.DirectoryVariable), fsutil.RealPath(filepath.Dir(f.lockfile))
+	if dir == "" {
+		return nil
+	}
+	for _, pattern := range slices.Concat(f.roots, f.like) {
+		if !strings.Contains(pattern, "//") && !fsutil.IsWithin(top, fsutil.RealPath(dir)) {
+			return usagef("the working directory is outside %s, so %q cannot be relative. Use //DIRECTORY", top, pattern)
+		}
+	}
+	return errors.Join(os.Chdir(dir), os.Setenv("PWD", dir), os.Unsetenv(shortcommand.DirectoryVariable))
+}
