@@ -55,8 +55,9 @@ func TestDevelopment(t *testing.T) {
 	commitCheckout(t, p.ws.Dir)
 	installation, err := workspace.Inspect(p.ws.Bazel)
 	p.must(err)
-	if installation.NeedsStandIns() { // those of rules_go and gazelle lack the extensions that `mod deps` would evaluate
-		module, _, _ := strings.Cut(p.read("MODULE.bazel"), "go_sdk = ")
+	// A local registry may lack our versions of rules_go and gazelle, and their stand-ins lack the extensions that `mod deps` evaluates.
+	if installation.Override("rules_go") == "" {
+		module, _, _ := strings.Cut(p.read("MODULE.bazel"), `bazel_dep(name = "rules_go"`)
 		p.write("MODULE.bazel", module)
 	}
 	p.pass("build", "--nobuild", "//tf/...") // it names no provider

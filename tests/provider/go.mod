@@ -1,6 +1,6 @@
 module rules_tf_mirror/tests/provider
 
-go 1.27.3
+go 1.27.5
 
 require github.com/hashicorp/terraform-plugin-framework v1.19.0
 

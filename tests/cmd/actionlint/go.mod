@@ -3,7 +3,7 @@
 //	go run -modfile=tests/cmd/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint .github/workflows/*.yaml
 module rules_tf_mirror/tests/cmd/actionlint
 
-go 1.27.3
+go 1.27.5
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

@@ -3,7 +3,7 @@ package environment
 import (
 	"path/filepath"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/format/typo"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"

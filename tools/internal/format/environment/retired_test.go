@@ -3,7 +3,7 @@ package environment
 import (
 	"testing"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 )
 
 func TestIsRetired(t *testing.T) {

@@ -3,7 +3,7 @@ package environment
 import (
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 )
 
 // Unsynced returns the environments that a directive describes for the roots in a directory, and that have no rule yet. It returns none

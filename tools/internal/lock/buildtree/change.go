@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/rogpeppe/go-internal/diff"
 )
@@ -44,6 +44,7 @@ func (c Change) IsEdit() bool {
 func Format(f *rule.File, former []build.Expr) []byte {
 	former = slices.Clone(former)
 	f.Sync()
+	f.File.Stmt = slices.DeleteFunc(f.File.Stmt, func(statement build.Expr) bool { return isLeftByGazelle(statement, former) })
 	build.Rewrite(f.File)
 	next := 0
 	for _, statement := range former {
@@ -55,4 +56,16 @@ func Format(f *rule.File, former []build.Expr) []byte {
 		}
 	}
 	return build.FormatWithoutRewriting(f.File)
+}
+
+// isLeftByGazelle reports whether a statement is the block in which Gazelle keeps the `# gazelle:` comments of a deleted statement.
+// Format restores all comments of that statement, so the block would repeat them.
+func isLeftByGazelle(statement build.Expr, former []build.Expr) bool {
+	block, isBlock := statement.(*build.CommentBlock)
+	if !isBlock || len(block.After) == 0 || slices.Contains(former, statement) {
+		return false
+	}
+	return slices.ContainsFunc(former, func(old build.Expr) bool {
+		return slices.Contains(slices.Concat(old.Comment().Before, old.Comment().After), block.After[0])
+	})
 }

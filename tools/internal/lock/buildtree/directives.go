@@ -2,8 +2,8 @@ package buildtree
 
 import (
 	"bytes"
+	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/config"
-	"github.com/bazelbuild/bazel-gazelle/rule"
-	"github.com/bazelbuild/bazel-gazelle/walk"
+	"github.com/bazel-contrib/bazel-gazelle/v2/config"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/walk"
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/environment"
@@ -77,11 +77,8 @@ type directivesConfigurer struct {
 	rootPatterns []string // of all tf_root directives
 	environments []*Environments
 	findings     *Findings
+	cache        *walk.Cache // tells a missing BUILD file from a broken one
 }
-
-func (*directivesConfigurer) RegisterFlags(*flag.FlagSet, string, *config.Config) {}
-
-func (*directivesConfigurer) CheckFlags(*flag.FlagSet, *config.Config) error { return nil }
 
 func (*directivesConfigurer) KnownDirectives() []string {
 	keys := []string{RootDirective, fixtureDirective, environment.Keyword, OrderDirective, ExternalStateDirective, TerragruntDirective}
@@ -91,10 +88,16 @@ func (*directivesConfigurer) KnownDirectives() []string {
 	return keys
 }
 
-func (dc *directivesConfigurer) Configure(c *config.Config, rel string, f *rule.File) {
+func (dc *directivesConfigurer) Configure(_ context.Context, args config.ConfigureArgs) error {
+	dc.read(args.Config, args.Rel, args.File)
+	return nil
+}
+
+// read applies the directives of a directory's BUILD file, which may be nil, and adds their mistakes to the findings.
+func (dc *directivesConfigurer) read(c *config.Config, rel string, f *rule.File) {
 	s := settingsOf(c)
 	if f == nil {
-		if _, err := walk.GetDirInfo(rel); err != nil { // a file that cannot be parsed may have a directive
+		if _, err := dc.cache.GetDirInfo(rel); err != nil { // a file that cannot be parsed may have a directive
 			dc.environmentsIn(&s, path.Clean(rel)).Invalid = true
 			c.Exts[LanguageName] = s
 			delete(c.Exts, checksExtension)

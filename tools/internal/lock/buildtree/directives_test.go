@@ -2,6 +2,7 @@ package buildtree_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/support/textfile"
@@ -23,6 +24,45 @@ func TestMisspelledDirectiveChangesNothing(t *testing.T) {
 		t.Errorf("errors: %q\nwarnings: %q\n%s", c.Last.Errors, c.Last.Warnings, c.Read("live/db/BUILD.bazel"))
 	}
 	c.Roots("live/web", "")
+}
+
+func TestDirectivesOfOtherLanguagesAreHarmless(t *testing.T) {
+	const others = "# gazelle:prefix example.com/a\n# gazelle:python_root\n# gazelle:directive_file go.cfg\n"
+	c := NewCheckout(t, Files{
+		"BUILD.bazel": others + Directive + "envs=dev workspace={env}\n", "go.cfg": "go_naming_convention import\n",
+		"db/BUILD.bazel": "# gazelle:proto disable\n", "db/main.tf": StateAt("db"), "web/main.tf": StateAt("web"),
+	})
+	if findings := c.Sync(); findings != "" {
+		t.Error(findings)
+	}
+	c.Roots("db", "workspace", "dev dev")
+	c.Roots("web", "workspace", "dev dev")
+}
+
+func TestUnusableDirectiveIsOnlyAWarning(t *testing.T) {
+	for _, directive := range []string{"map_kind go_test", "alias_kind a a", "resolve go a", "resolve_regexp go ( //a", "tf_enabled true"} {
+		t.Run(directive, func(t *testing.T) {
+			text := "# gazelle:" + directive + "\n# tf:map_kind tf_module ours //:a.bzl\n"
+			c := NewCheckout(t, Files{"db/BUILD.bazel": text, "db/main.tf": ""})
+			c.Mentions(c.Sync(), "db/BUILD.bazel")
+			if len(c.Last.Warnings) != 1 || len(c.Last.Errors)+len(c.Last.Problems) > 0 {
+				t.Errorf("warnings: %q\nerrors: %q\nproblems: %q", c.Last.Warnings, c.Last.Errors, c.Last.Problems)
+			}
+			c.Mentions(c.Read("db/BUILD.bazel"), "ours(")
+		})
+	}
+}
+
+func TestCommentsOfADeletedRuleStayOnce(t *testing.T) {
+	const comments = "# gazelle:prefix example.com/a\n# why\n# tf:infer_order\n"
+	c := NewCheckout(t, Files{"BUILD.bazel": "", "db/main.tf": ""})
+	c.Sync()
+	c.Replace("db/BUILD.bazel", "\ntf_module(", "\n"+comments+`filegroup(name = "tf_data", srcs = ["gone"])`+"\n\ntf_module(")
+	c.Sync()
+	text := c.Read("db/BUILD.bazel")
+	if strings.Contains(text, "filegroup") || !strings.Contains(text, comments) || strings.Count(text, "gazelle:prefix") != 1 {
+		t.Errorf("got:\n%s", text)
+	}
 }
 
 func TestNoBreakSpace(t *testing.T) {

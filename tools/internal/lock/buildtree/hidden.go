@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/format/bazelignore"
 	"rules_tf_mirror/tools/internal/format/filekind"
@@ -121,8 +121,8 @@ func (s *hiddenSearch) readDirectives(d *Directory) bool {
 	for _, base := range d.Config.ValidBuildFileNames {
 		if f, err := rule.LoadFile(s.tree.Abs(path.Join(d.Path, base)), d.Path); err == nil {
 			d.Config = d.Config.Clone()
-			s.prefix.Configure(d.Config, d.Path, f)
-			s.directives.Configure(d.Config, d.Path, f)
+			s.prefix.read(d.Config, d.Path, f)
+			s.directives.read(d.Config, d.Path, f)
 			s.noteGazelleExcludes(d, f)
 			return true
 		}

@@ -1,15 +1,15 @@
 package buildtree
 
 import (
-	"flag"
+	"context"
 	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/config"
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/config"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/typo"
@@ -39,13 +39,15 @@ type prefixConfigurer struct {
 	ignored  map[string]bool // packages with tf:ignore
 }
 
-func (*prefixConfigurer) RegisterFlags(*flag.FlagSet, string, *config.Config) {}
-
-func (*prefixConfigurer) CheckFlags(*flag.FlagSet, *config.Config) error { return nil }
-
 func (*prefixConfigurer) KnownDirectives() []string { return nil }
 
-func (p *prefixConfigurer) Configure(c *config.Config, rel string, f *rule.File) {
+func (p *prefixConfigurer) Configure(_ context.Context, args config.ConfigureArgs) error {
+	p.read(args.Config, args.Rel, args.File)
+	return nil
+}
+
+// read rewrites the directives of a directory's BUILD file, which may be nil, and adds their mistakes to the findings.
+func (p *prefixConfigurer) read(c *config.Config, rel string, f *rule.File) {
 	if f == nil {
 		return
 	}
@@ -64,12 +66,15 @@ func (p *prefixConfigurer) Configure(c *config.Config, rel string, f *rule.File)
 			continue
 		}
 		if comment.prefix == "gazelle" {
+			if strings.HasPrefix(comment.Key, "tf_") && !slices.Contains(p.own, comment.Key) {
+				p.warnOfUnknown(file, comment)
+			}
 			directives = append(directives, comment.Directive)
 			continue
 		}
 		switch key := p.keyOf(comment.Key); key {
 		case "":
-			p.warnOfUnknown(file, comment.Key)
+			p.warnOfUnknown(file, comment)
 		case ignoreDirective:
 			p.ignored[rel] = true
 		case excludeDirective:
@@ -105,9 +110,9 @@ func (p *prefixConfigurer) keyOf(name string) string {
 	return ""
 }
 
-func (p *prefixConfigurer) warnOfUnknown(file, name string) {
+func (p *prefixConfigurer) warnOfUnknown(file string, d writtenDirective) {
 	known := xslices.Map(slices.Concat(p.own, typo.Shared), Spell)
-	p.findings.Warn("%s: unknown directive tf:%s. The directives are: %s", file, name, strings.Join(Sorted(known), ", "))
+	p.findings.Warn("%s: unknown directive %s:%s. The directives are: %s", file, d.prefix, d.Key, strings.Join(Sorted(known), ", "))
 }
 
 // writtenDirective is a directive of either form.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/label"
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/label"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -223,7 +223,7 @@ func (d *Directory) SplitLabel(text string) (dir, name string) {
 func (d *Directory) MergeList(old *rule.Rule, attribute string, values []string) {
 	r := rule.NewRule(old.Kind(), old.Name())
 	SetList(r, old, attribute, List{Values: values})
-	rule.MergeRules(r, old, map[string]bool{attribute: true}, d.File.Path)
+	_ = rule.MergeRules(r, old, map[string]bool{attribute: true}, d.File.Path) // a List merges with any value
 }
 
 // Plain returns the text of an element without its comments.

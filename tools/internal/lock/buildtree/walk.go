@@ -1,13 +1,11 @@
 package buildtree
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"maps"
 	"path"
@@ -16,9 +14,10 @@ import (
 	"strings"
 	"sync"
 
-	gazelle "github.com/bazelbuild/bazel-gazelle/config"
-	"github.com/bazelbuild/bazel-gazelle/resolve"
-	"github.com/bazelbuild/bazel-gazelle/walk"
+	gazelle "github.com/bazel-contrib/bazel-gazelle/v2/config"
+	"github.com/bazel-contrib/bazel-gazelle/v2/resolve"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/walk"
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazelignore"
@@ -49,12 +48,12 @@ func readTree(ctx context.Context, o Options, directives *directivesConfigurer, 
 		}
 	}
 	t := newTree()
-	excluded, err := t.walk(nil, directives, findings)
+	excluded, err := t.walk(ctx, nil, directives, findings)
 	if err == nil && len(excluded) > 0 { // Gazelle reads only its own form of the directive before it descends
 		t = newTree()
 		*findings = Findings{}
 		*directives = directivesConfigurer{findings: findings}
-		_, err = t.walk(excluded, directives, findings)
+		_, err = t.walk(ctx, excluded, directives, findings)
 	}
 	if err != nil {
 		return nil, err
@@ -93,21 +92,14 @@ func (d *Directory) classifyFiles(tool provider.Tool) {
 	d.HasTestFiles = slices.ContainsFunc(d.Files, func(name string) bool { return filekind.IsTest(name, tool) })
 }
 
-// walking guards the global state of Gazelle.
-var walking sync.Mutex
-
 // walk records the directories outside the excluded patterns, and returns the patterns of the tf:exclude directives and of the vendor
 // directories among them.
-func (t *Tree) walk(excluded []string, directives gazelle.Configurer, findings *Findings) ([]string, error) {
-	walking.Lock()
-	defer walking.Unlock()
-	defer filterLog()()
-	c, flags := gazelle.New(), flag.NewFlagSet("sync", flag.ContinueOnError)
-	prefix := &prefixConfigurer{own: directives.KnownDirectives(), findings: findings, ignored: map[string]bool{}}
-	configurers := []gazelle.Configurer{prefix, &gazelle.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, directives}
-	for _, configurer := range configurers {
-		configurer.RegisterFlags(flags, "update", c)
-	}
+func (t *Tree) walk(ctx context.Context, excluded []string, directives *directivesConfigurer, findings *Findings) ([]string, error) {
+	log.SetFlags(0) // Gazelle logs some mistakes itself, such as an invalid pattern
+	c, common, walker := gazelle.New(), &gazelle.CommonConfigurer{}, &walk.Configurer{}
+	flags := flag.NewFlagSet("sync", flag.ContinueOnError)
+	common.RegisterFlags(flags, "update", c)
+	walker.RegisterFlags(flags, "update", c)
 	args := []string{"-repo_root", t.Top}
 	for _, pattern := range append(t.excludedDirectories(), excluded...) {
 		args = append(args, "-exclude", pattern)
@@ -115,24 +107,54 @@ func (t *Tree) walk(excluded []string, directives gazelle.Configurer, findings *
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
-	for _, configurer := range configurers {
-		if err := configurer.CheckFlags(flags, c); err != nil {
-			return nil, err
-		}
+	if err := common.CheckFlags(flags, c); err != nil {
+		return nil, err
+	}
+	if err := walker.CheckFlags(flags, c); err != nil {
+		return nil, err
 	}
 	dirs, mode := []string{t.Top}, walk.VisitAllUpdateSubdirsMode
 	for dir := range t.related {
 		dirs, mode = append(dirs, t.Abs(dir)), walk.UpdateDirsMode
 	}
-	err := walk.Walk2(c, configurers, dirs, mode, func(args walk.Walk2FuncArgs) walk.Walk2FuncResult {
+	directives.cache = walk.NewCache(c)
+	prefix := &prefixConfigurer{own: directives.KnownDirectives(), findings: findings, ignored: map[string]bool{}}
+	configurers := []gazelle.Configurer{
+		prefix, lenientConfigurer{common, findings}, walker, lenientConfigurer{&resolve.Configurer{}, findings}, directives,
+	}
+	err := walk.Walk(ctx, c, configurers, directives.cache, dirs, mode, func(args walk.WalkFuncArgs) (walk.WalkFuncResult, error) {
 		args.Update = args.Update && !prefix.ignored[args.Rel]
 		t.visit(args)
-		return walk.Walk2FuncResult{}
+		return walk.WalkFuncResult{}, nil
 	})
+	if ctx.Err() != nil { // the tree is incomplete
+		return nil, ctx.Err()
+	}
 	if err != nil {
 		t.addWalkErrors(err, findings)
 	}
 	return append(prefix.excluded, t.vendorDirectories()...), nil
+}
+
+// lenientConfigurer turns the errors of one of Gazelle's configurers into warnings, because a malformed directive may be meant for
+// another language. It applies the directives one at a time, because Gazelle skips those that follow a malformed map_kind.
+type lenientConfigurer struct {
+	gazelle.Configurer
+	findings *Findings
+}
+
+func (l lenientConfigurer) Configure(ctx context.Context, args gazelle.ConfigureArgs) error {
+	f := args.File
+	if f == nil || len(f.Directives) == 0 {
+		return l.Configurer.Configure(ctx, args)
+	}
+	for _, directive := range f.Directives {
+		args.File = &rule.File{Directives: []rule.Directive{directive}}
+		if err := l.Configurer.Configure(ctx, args); err != nil {
+			l.findings.Warn("%s: %v", path.Join(args.Rel, filepath.Base(f.Path)), err)
+		}
+	}
+	return nil
 }
 
 // addWalkErrors makes a problem of each line of Gazelle's errors, and remembers the syntax errors for FindConflicts.
@@ -143,6 +165,10 @@ func (t *Tree) addWalkErrors(err error, findings *Findings) {
 		}
 		return
 	}
+	// A directive such as gazelle:prefix is for another language, and prefixConfigurer reports ours. The error has no type.
+	if strings.Contains(err.Error(), ": unknown directive: gazelle:") {
+		return
+	}
 	lines := strings.Split(strings.ReplaceAll(err.Error(), t.Top+string(filepath.Separator), ""), "\n")
 	findings.Problems = append(findings.Problems, lines...)
 	if syntax, isSyntax := errors.AsType[build.ParseError](err); isSyntax {
@@ -151,7 +177,7 @@ func (t *Tree) addWalkErrors(err error, findings *Findings) {
 }
 
 // visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
-func (t *Tree) visit(args walk.Walk2FuncArgs) {
+func (t *Tree) visit(args walk.WalkFuncArgs) {
 	add := func(name string) *Directory {
 		name = t.asCommitted(path.Join(".", args.Rel, name))
 		if t.Dirs[name] == nil {
@@ -182,24 +208,4 @@ func (t *Tree) visit(args walk.Walk2FuncArgs) {
 		}
 	}
 	d.IsPackage = d.IsPackage || d.IsWritable && t.HasScriptAsBuildFile(d)
-}
-
-// filterLog keeps Gazelle from warning about the directives of other languages.
-func filterLog() (restore func()) {
-	output, flags := log.Writer(), log.Flags()
-	log.SetFlags(0)
-	log.SetOutput(logFilter{output})
-	return func() {
-		log.SetOutput(output)
-		log.SetFlags(flags)
-	}
-}
-
-type logFilter struct{ io.Writer }
-
-func (f logFilter) Write(line []byte) (int, error) {
-	if _, name, ok := bytes.Cut(line, []byte("unknown directive: gazelle:")); ok && !bytes.HasPrefix(name, []byte("tf_")) {
-		return len(line), nil
-	}
-	return f.Writer.Write(line)
 }

@@ -1,4 +1,4 @@
-// Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver, because rules list
+// Package buildgen generates the BUILD files of a Terraform repository. It calls Gazelle's merger from its own driver, because rules list
 // provider versions, which are known only once the whole workspace is read and locked. [Workspace] implements buildfiles.Rules, through
 // which package locktarget calls the steps. Each step takes the results of earlier ones:
 //

@@ -1,13 +1,15 @@
 package buildgen
 
 import (
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/language"
-	"github.com/bazelbuild/bazel-gazelle/merger"
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/language"
+	"github.com/bazel-contrib/bazel-gazelle/v2/merger"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 )
@@ -18,7 +20,7 @@ func (t *terraform) generate() (changes []buildtree.Change) {
 	results := make([]language.GenerateResult, len(t.tree.All))
 	for i, d := range t.tree.All {
 		if d.IsWritable && d.IsPackage {
-			results[i] = t.GenerateRules(language.GenerateArgs{Config: d.Config, Dir: t.tree.Abs(d.Path), Rel: d.Pkg(), File: d.File})
+			results[i] = t.rulesOf(d)
 		}
 	}
 	for i, d := range t.tree.All {
@@ -40,7 +42,7 @@ func (t *terraform) merge(d *buildtree.Directory, result language.GenerateResult
 		f = rule.EmptyFile(t.tree.Abs(path.Join(d.Path, d.Config.DefaultBuildFileName())), d.Pkg())
 	}
 	statements := slices.Clone(f.File.Stmt)
-	infos, loads := t.Kinds(), t.ApparentLoads(d.Config.ModuleToApparentName)
+	infos, loads := maps.Clone(buildtree.Kinds), loadsOf(d)
 	for _, r := range slices.Concat(result.Gen, result.Empty) {
 		kind := r.Kind()
 		symbol, load := d.MappedKind(kind)
@@ -59,11 +61,15 @@ func (t *terraform) merge(d *buildtree.Directory, result language.GenerateResult
 		infos[symbol] = buildtree.Kinds[kind]
 	}
 	t.roots.DeleteRemoved(d)
-	merger.MergeFile(f, result.Empty, result.Gen, merger.PreResolve, infos, nil)
+	infoOf := func(r *rule.Rule) rule.KindInfo { return infos[r.Kind()] }
+	args := merger.MergeFileArgs{File: f, Empty: result.Empty, Gen: result.Gen, Phase: merger.PreResolve, GetKindInfo: infoOf}
+	if err := merger.MergeFile(args); err != nil { // the attribute stays as the user wrote it
+		t.findings.Warn("%s", strings.ReplaceAll(err.Error(), t.tree.Top+string(filepath.Separator), ""))
+	}
 	t.roots.UpdateExports(d, f)
 	d.WithFile(f).SetChecks(t.findings)
 	t.roots.SetBuiltProviders(d, f)
-	merger.FixLoads(f, loads)
+	merger.NewLoadFixer(loads).Fix(f)
 	t.roots.EditRules(d, f)
 	c = buildtree.Change{Path: path.Join(d.Path, filepath.Base(f.Path)), Old: f.Content, New: buildtree.Format(f, statements)}
 	if len(c.New) == 0 && t.tree.HasScriptAsBuildFile(d) {

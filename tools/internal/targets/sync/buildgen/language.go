@@ -5,17 +5,16 @@ import (
 	"path"
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/language"
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/language"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/targets/sync/moduledata"
 	"rules_tf_mirror/tools/internal/targets/sync/rootset"
 )
 
-// terraform is the Gazelle language. It turns what the other steps have decided into rules, and merges them.
+// terraform turns what the other steps have decided into rules, and merges them.
 type terraform struct {
-	language.BaseLang
 	tree       *buildtree.Tree
 	roots      *rootset.Set
 	data       moduledata.Data
@@ -24,19 +23,14 @@ type terraform struct {
 	findings   *buildtree.Findings
 }
 
-var _ language.Language = (*terraform)(nil)
-
-func (*terraform) Name() string { return buildtree.LanguageName }
-
-func (*terraform) Kinds() map[string]rule.KindInfo { return maps.Clone(buildtree.Kinds) }
-
-func (*terraform) ApparentLoads(apparentName func(string) string) []rule.LoadInfo {
+// loadsOf returns the load statement that the generated rules of a directory need.
+func loadsOf(d *buildtree.Directory) []rule.LoadInfo {
 	symbols := []string{buildtree.GlobKind, buildtree.ModuleKind, buildtree.LockKind, buildtree.RequirementsTestKind, buildtree.RootKind}
-	return []rule.LoadInfo{{Name: buildtree.DefsLabel(apparentName), Symbols: symbols}}
+	return []rule.LoadInfo{{Name: buildtree.DefsLabel(d.Config.ModuleToApparentName), Symbols: symbols}}
 }
 
-func (t *terraform) GenerateRules(args language.GenerateArgs) (result language.GenerateResult) {
-	d := t.tree.Dirs[path.Clean(args.Rel)]
+// rulesOf returns the rules to write into the BUILD file of a directory, and the rules to delete from it.
+func (t *terraform) rulesOf(d *buildtree.Directory) (result language.GenerateResult) {
 	if d.ModuleName != "" && !d.IsCustom && len(d.ModuleRules) == 0 {
 		result.Gen = append(result.Gen, t.moduleRule(d, d.ModuleName, nil))
 	}
@@ -59,7 +53,7 @@ func (t *terraform) GenerateRules(args language.GenerateArgs) (result language.G
 		r.SetAttr("visibility", buildtree.WorkspaceVisibility)
 		result.Gen = append(result.Gen, r)
 	}
-	result.Empty, result.Imports = t.staleRules(d), make([]any, len(result.Gen))
+	result.Empty = t.staleRules(d)
 	return result
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 	"github.com/hashicorp/go-version"
 
 	"rules_tf_mirror/tools/internal/format/config"

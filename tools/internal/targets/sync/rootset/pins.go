@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
@@ -172,7 +172,7 @@ func (s *Set) Repin() (changes []buildtree.Change) {
 			}
 			r := rule.NewRule(old.Kind(), old.Name())
 			s.packages.setPackages(r, old, module, consumer, retained)
-			rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.File.Path)
+			_ = rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.File.Path) // a List always merges
 		}
 		for _, old := range d.ModuleRules {
 			repin(old, d, d.consumer, d.proxy)
