@@ -15,9 +15,9 @@ func TestExamplesNameTheInstallersBazel(t *testing.T) {
 	testtools.RequireCheckout(t)
 	for name, want := range map[string]string{
 		".bazelversion":               bazel9,
-		"e2e/artifacts/.bazelversion": bazel8,
-		"e2e/example/.bazelversion":   bazel8,
-		"docs/reference/install.md":   "echo " + bazel8 + " > .bazelversion",
+		"e2e/artifacts/.bazelversion": bazel9,
+		"e2e/example/.bazelversion":   bazel9,
+		"docs/reference/install.md":   "echo " + bazel9 + " > .bazelversion",
 	} {
 		if text, err := os.ReadFile("../../" + name); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q (%v)", name, want, err)
