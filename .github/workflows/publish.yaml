@@ -58,7 +58,7 @@ jobs:
       contents: write
       id-token: write
     # Pinned by tag, because the registry's check of attestations accepts no commit here.
-    uses: bazel-contrib/publish-to-bcr/.github/workflows/publish.yaml@v1.4.2
+    uses: bazel-contrib/publish-to-bcr/.github/workflows/publish.yaml@v1.7.0
     with:
       registry_fork: ${{ github.repository_owner }}/bazel-central-registry
       tag_name: ${{ inputs.tag_name }}

@@ -28,7 +28,7 @@ func TestLint(t *testing.T) {
 	})
 	tflint, program := testtools.TFLint(t)
 	p.offer("tflint", "0.64.0", tflint)
-	ruleset := p.offer("tflint-ruleset-terraform", "0.15.0", program)
+	ruleset := p.offer("tflint-ruleset-terraform", "0.17.0", program)
 	p.offer("terraform-docs", "0.20.0", testtools.TerraformDocs(t))
 	p.write(".bazelrc", "test --test_output=errors\n")
 	p.writeModule("modules/net", `terraform {
@@ -66,7 +66,7 @@ module "net" {
   enabled = true
   preset  = "recommended"
   source  = "github.com/terraform-linters/tflint-ruleset-terraform"
-  version = "0.15.0"
+  version = "0.17.0"
 }
 `)
 	p.setAttribute(`tflint_config = "//:.tflint.hcl"`)
@@ -92,7 +92,7 @@ module "net" {
 
 	// All of it is recorded, and whoever edits that is found out.
 	facts := p.facts()
-	key := "tool/tflint-ruleset/terraform-linters/tflint-ruleset-terraform/0.15.0/" + hostPlatform()
+	key := "tool/tflint-ruleset/terraform-linters/tflint-ruleset-terraform/0.17.0/" + hostPlatform()
 	if diff := cmp.Diff(map[string]any{
 		"download_url": ruleset.URL(hostPlatform()), "sha256": ruleset.SHA256(hostPlatform()), "tier": "checksum",
 	}, facts[key]); diff != "" {
@@ -101,5 +101,5 @@ module "net" {
 	p.pass("build", "//:providers_lock")
 	p.start(p.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date. Versions verified: 4."}, "--check")
 	p.replace("MODULE.bazel.lock", ruleset.SHA256(hostPlatform()), strings.Repeat("e", 64))
-	p.start(p.ws.Dir, 4, []string{"tflint-ruleset-terraform 0.15.0: verification failed"}, "--check")
+	p.start(p.ws.Dir, 4, []string{"tflint-ruleset-terraform 0.17.0: verification failed"}, "--check")
 }
