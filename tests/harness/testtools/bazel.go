@@ -149,7 +149,7 @@ func behindBazelisk(ctx context.Context, path string) string {
 }
 
 // Bazelisk returns the path of the Bazelisk that go.mod pins. `go tool` would compile the standard library again, with other flags.
-var Bazelisk = sync.OnceValues(func() (string, error) { return build(".", "github.com/bazelbuild/bazelisk", "go.mod") })
+var Bazelisk = sync.OnceValues(func() (string, error) { return build(".", "github.com/bazelbuild/bazelisk", nil) })
 
 // checkUsable is NewEnough, and also refuses the one later release that MODULE.bazel excludes.
 func checkUsable(ctx context.Context, path string) error {

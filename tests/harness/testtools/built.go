@@ -1,6 +1,7 @@
 package testtools
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,8 +26,44 @@ var BuiltHelper = sync.OnceValues(func() (string, error) {
 	if runfilesRoot != "" {
 		return helperInRunfiles()
 	}
-	return build(".", "./tools/tfmirror", "tools", append(coverageFlags(), raceFlags()...)...)
+	sources, err := sourcesOf(helperPackage)
+	if err != nil {
+		return "", err
+	}
+	return build(".", helperPackage, sources, append(coverageFlags(), raceFlags()...)...)
 })
+
+const helperPackage = "./tools/tfmirror"
+
+// sourcesOf returns the files of this module that a package is built from on any platform, relative to the top of the checkout.
+// It names no directory, because go test would then rerun a test after an edit of any test in that directory. So a new file counts only
+// once another file is edited to use it.
+func sourcesOf(pkg string) (sources []string, err error) {
+	root, err := moduleRoot()
+	if err != nil {
+		return nil, err
+	}
+	out, err := runGo(root, "list", "-deps", "-buildvcs=false", "-json=ImportPath,GoFiles,IgnoredGoFiles,SFiles,EmbedFiles", pkg)
+	if err != nil {
+		return nil, err
+	}
+	for decoder := json.NewDecoder(strings.NewReader(out)); decoder.More(); {
+		var p struct {
+			ImportPath                                  string
+			GoFiles, IgnoredGoFiles, SFiles, EmbedFiles []string
+		}
+		if err := decoder.Decode(&p); err != nil {
+			return nil, err
+		}
+		dir, isOurs := strings.CutPrefix(p.ImportPath, "rules_tf_mirror/")
+		for _, name := range slices.Concat(p.GoFiles, p.IgnoredGoFiles, p.SFiles, p.EmbedFiles) {
+			if isOurs && !strings.HasSuffix(name, "_test.go") {
+				sources = append(sources, dir+"/"+name)
+			}
+		}
+	}
+	return sources, nil
+}
 
 // raceFlags instrument the helper under `go test -race`. Package isolate has it exit at the first race.
 func raceFlags() []string {
@@ -51,7 +88,7 @@ func coverageFlags() []string {
 }
 
 // BuiltProvider is Provider for code that has no test.
-var BuiltProvider = sync.OnceValues(func() (string, error) { return build("tests/provider", ".", "tests/provider") })
+var BuiltProvider = sync.OnceValues(func() (string, error) { return build("tests/provider", ".", []string{"tests/provider"}) })
 
 // Helper returns the path of tfmirror, built from this checkout. Other processes use the same file, so do not change it.
 func Helper(t testing.TB) string {
@@ -87,12 +124,12 @@ func mustBuild(t testing.TB, built func() (string, error)) string {
 
 // build returns the binary of a main package, which `go run` keeps in Go's build cache. There, no edit replaces it under a running test,
 // and Go deletes it once it is unused. The flags are those with which Bazel builds the helper.
-func build(module, pkg, sources string, flags ...string) (string, error) {
+func build(module, pkg string, sources []string, flags ...string) (string, error) {
 	root, err := moduleRoot()
 	if err != nil {
 		return "", err
 	}
-	if err := dependOn(sources, "go.mod", "go.sum"); err != nil {
+	if err := dependOn(append(sources, "go.mod", "go.sum")...); err != nil {
 		return "", err
 	}
 	cache, err := runGo(root, "env", "GOCACHE")
@@ -100,7 +137,7 @@ func build(module, pkg, sources string, flags ...string) (string, error) {
 		return "", err
 	}
 	// Packages that start together would each link it, and write it while another runs it.
-	lock := flock.New(filepath.Join(cache, "rules_tf_mirror-"+filepath.Base(sources)+".lock"))
+	lock := flock.New(filepath.Join(cache, "rules_tf_mirror-"+filepath.Base(filepath.Join(module, pkg))+".lock"))
 	if err := lock.Lock(); err != nil {
 		return "", err
 	}
