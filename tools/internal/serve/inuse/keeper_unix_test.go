@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,6 +27,8 @@ const tool = `trap 'echo stopping' INT TERM HUP; echo "$0"/* >/dev/null; sleep 6
 func TestMain(m *testing.M) {
 	if os.Args[0] == "wrapper" {
 		inuse.Hold(context.Background(), []inuse.Guard{{Dir: os.Args[1], Turn: os.Args[2]}}, nil)
+		// A shell cannot trap a signal that it inherits as ignored, as under nohup. A handled signal has its default action after exec.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGINT, syscall.SIGHUP)
 		panic(syscall.Exec("/bin/sh", []string{"sh", "-c", tool, os.Args[1]}, os.Environ()))
 	}
 	isolate.Run(m)
@@ -55,14 +58,14 @@ func TestLockLastsAsLongAsTheTool(t *testing.T) {
 			}
 			output.Scan()
 			expectHeld("at the start")
-			for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {
+			for _, stop := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {
 				target := cmd.Process.Pid
-				if signal == syscall.SIGINT { // which the daemon ignores
+				if stop == syscall.SIGINT { // which the daemon ignores
 					target = -target
 				}
-				_ = syscall.Kill(target, signal)
+				_ = syscall.Kill(target, stop)
 				output.Scan()
-				expectHeld("after " + signal.String())
+				expectHeld("after " + stop.String())
 			}
 			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGSTOP)
 			expectHeld("while stopped")
