@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"encoding/base64"
 	"io"
 	"net"
 	"net/http"
@@ -16,6 +17,20 @@ type proxy struct {
 
 	mu      sync.Mutex
 	tunnels map[net.Conn]string // both ends of each tunnel, and the host it leads to
+	login   string              // the Proxy-Authorization that clients need, or empty
+}
+
+// RequireProxyLogin makes the proxy answer 407 to each request without this login.
+func (r *Registry) RequireProxyLogin(user, password string) {
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	r.proxy.login = "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))
+}
+
+func (p *proxy) admits(req *http.Request) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.login == "" || req.Header.Get("Proxy-Authorization") == p.login
 }
 
 func newProxy(r *Registry) *proxy { return &proxy{registry: r, tunnels: map[net.Conn]string{}} }
@@ -34,6 +49,13 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	if req.Method != http.MethodConnect {
 		entry.Scheme, entry.Path = req.URL.Scheme, req.URL.Path
+	}
+	if !p.admits(req) {
+		entry.Status = http.StatusProxyAuthRequired
+		p.registry.log.add(entry)
+		w.Header().Set("Proxy-Authenticate", "Basic")
+		w.WriteHeader(entry.Status)
+		return
 	}
 	h := p.target(address)
 	if h == nil || !h.up() {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -53,6 +55,17 @@ func (c *Client) adviseProxy(e *Error) *Error {
 }
 
 const jvmProxyAdvice = "Bazel has a proxy in its JVM flags, which tfmirror does not use. Set it in the environment too: export HTTPS_PROXY="
+
+// checkProxyLogin explains a proxy's demand for a login, and keeps the request from being retried. Go would report only the status text.
+func checkProxyLogin(_ context.Context, proxy *url.URL, _ *http.Request, response *http.Response) error {
+	switch {
+	case response.StatusCode != http.StatusProxyAuthRequired:
+		return nil
+	case proxy.User != nil:
+		return final("the proxy %s has rejected the login in HTTPS_PROXY (HTTP 407)", proxy.Host)
+	}
+	return final("the proxy requires a login (HTTP 407). Add it: export HTTPS_PROXY=%s://USER:PASSWORD@%s", proxy.Scheme, proxy.Host)
+}
 
 // FirewallAdvice returns a line to append to the error for a status, with its line break, or "". A firewall answers 403 to a
 // request that should have gone through a proxy.
