@@ -121,7 +121,7 @@ func TestPlanBeforeTheFirstLockKeepsInstalledModules(t *testing.T) {
 	for dir, version := range map[string]string{"behind": "1.0.0", "nested": "1.0.0", "prod": "1.1.0"} {
 		c.expectOnlyVersion(dir, "subnet", version)
 	}
-	c.passes(c.runLocked("behind", "terraform plan"))
+	c.passes(c.runLocked("behind", "terraform init; terraform plan"))
 	c.gate(0)
 }
 

@@ -99,6 +99,16 @@ func (w Reader) Merge(ctx context.Context) (*pin.Merge, error) {
 		}
 		return nil, fmt.Errorf("the locked versions of the merged branches cannot be read: %w", err)
 	}
+	if w.Present == nil && present != nil {
+		m.WithRecords = sync.OnceValue(func() *pin.Merge {
+			w.Present = present
+			full := &pin.Merge{Base: nothing(), Ours: nothing(), Theirs: nothing()}
+			if w.readSides(ctx, full, commits) != nil { // as in a partial clone, which has only Git's result
+				return nil
+			}
+			return full
+		})
+	}
 	if lacks := m.Theirs.Lacks; commits.IsStash { // a directory that no commit has is part of the stashed work
 		m.Theirs.Lacks = func(dir string) bool { return lacks(dir) && !(m.Base.Lacks(dir) && m.Ours.Lacks(dir)) }
 	}

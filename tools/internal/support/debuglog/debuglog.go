@@ -40,8 +40,8 @@ func newLogger(setting string, w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: clean})).With("tfmirror", os.Getpid())
 }
 
-// address matches a URL, or a source without a scheme that has a login or a query.
-var address = lazyregexp.New(`[A-Za-z][A-Za-z0-9+.-]*://\S+|[^\s:/]+:[^\s/]+@\S+|\S+\?\S*=\S*`)
+// address matches a URL, or a source without a scheme that has a password or a query.
+var address = lazyregexp.New(`\S*://\S+|[^\s:/]+:[^\s/]+@\S+|\S+\?\S*=\S*`)
 
 // clean makes an attribute fit for the log. It drops an empty one.
 func clean(_ []string, a slog.Attr) slog.Attr {
@@ -55,13 +55,15 @@ func clean(_ []string, a slog.Attr) slog.Attr {
 	return slog.String(a.Key, printable.Short(address.ReplaceAllStringFunc(text, withoutSecrets), 1000))
 }
 
+// withoutSecrets keeps whatever precedes "://", such as git::ssh.
 func withoutSecrets(text string) string {
-	if !strings.Contains(text, "://") {
-		text = "//" + text
+	scheme := ""
+	if before, rest, hasScheme := strings.Cut(text, "://"); hasScheme && !strings.ContainsAny(before, "?@") {
+		scheme, text = before+"://", rest
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse("//" + text)
 	if err != nil {
 		return "(invalid address)"
 	}
-	return strings.TrimPrefix(printable.ShownURL(u), "//")
+	return scheme + strings.TrimPrefix(printable.ShownURL(u), "//")
 }
