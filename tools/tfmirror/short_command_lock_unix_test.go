@@ -3,6 +3,8 @@
 package main
 
 import (
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -40,10 +42,8 @@ func TestTflockRepairsTheLockFileBeforeBazelStarts(t *testing.T) {
 
 func TestTflockRefusesARelativePatternOutsideTheWorkspace(t *testing.T) {
 	c := newClone(t)
-	environ := c.env
 	for dir, isResolved := range map[string]bool{c.Path("live"): true, c.home: false} {
-		c.env = append(environ, shortcommand.DirectoryVariable+"="+dir)
-		_, messages := c.start(codeInput, testtools.Helper(t), shortcommand.Kept, "tflock", "--tree", "--root=absent")
+		_, messages := c.start(codeInput, testtools.Helper(t), shortcommand.Kept, "tflock", "--directory="+dir, "--tree", "--root=absent")
 		if strings.Contains(messages, "//live/absent") != isResolved {
 			t.Errorf("in %s: %s", dir, messages)
 		}
@@ -62,6 +62,23 @@ func TestDebugLogOfShortCommands(t *testing.T) {
 			if !strings.Contains(log, part) || strings.Contains(log, "s3cret") {
 				t.Errorf("want %q and no secret in:\n%s", part, log)
 			}
+		}
+	}
+}
+
+func TestPrivateChecksumsIncludeThoseOfFetchedArchives(t *testing.T) {
+	c := newClone(t)
+	locked := filepath.Base(filepath.Dir(c.LockProvider(evaluationtest.Widget, "1.0.0")))
+	c.Write(c.Path(bazelLock), strings.ReplaceAll(fsutil.Load(c.Path(bazelLock)), "https://", "https://private."))
+	c.expect(locked, "with_mirror", "--private-checksums")
+
+	packed, target := strings.Repeat("a", 64), c.home+"/base/execroot/_main/with_mirror"
+	c.Write(c.home+"/base/external/rules_tf_mirror++tf_repositories+a/package.json", `{"content": "h1:a", "sha256": "`+packed+`"}`)
+	for executable, want := range map[string]string{target: packed + "\n" + locked + "\n", "tfmirror": ""} {
+		cmd := exec.CommandContext(t.Context(), testtools.Helper(t), "with-mirror", "--program=terraform", "--private-checksums")
+		cmd.Args[0], cmd.Env = executable, append(c.env, "BUILD_WORKSPACE_DIRECTORY="+c.Dir)
+		if got, err := cmd.Output(); string(got) != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q and %v, want %q", executable, got, err, want)
 		}
 	}
 }

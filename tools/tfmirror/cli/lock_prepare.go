@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // This file has what tflock needs besides the lock target: a lock file from which Bazel can start, and the user's working directory.
@@ -27,12 +28,12 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 	set := lockCommandWith(nil, &flags).Flags()
 	isValid := set.Parse(request.Command[1:]) == nil && set.NArg() == 0
 	isPlain := set.NFlag() == 0 || set.NFlag() == 1 && set.Changed("moved") // a merge may need --moved
-	if !isValid || !isPlain || request.Bazel == "" {
+	if !isValid || !isPlain {
 		return request, nil
 	}
 	// The markers of the lock file must stay until Bazel can start, since they keep other commands from saving what our side gives.
-	if git.FindConflict([]byte(fsutil.Load(filepath.Join(request.Workspace, "MODULE.bazel")))) != nil {
-		return request, fail(codeNotRun, errors.New("MODULE.bazel has a merge conflict. Resolve it, then run tflock again"))
+	if name := conflictThatStopsBazel(ctx, request.Workspace); name != "" {
+		return request, fail(codeNotRun, fmt.Errorf("%s has a merge conflict. Resolve it, then run tflock again", name))
 	}
 	path, id := evaluation.Lockfile(request.Workspace)
 	prepared, err := env.prepareLockfile(ctx, path, id)
@@ -40,6 +41,14 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 		request.Command = append(slices.Clone(request.Command), fmt.Sprintf("--merge-step=%d", lockfile.SecondStep))
 	}
 	return request, err
+}
+
+// conflictThatStopsBazel returns the name of a file that has conflict markers and that Bazel needs for the lock target, or "".
+func conflictThatStopsBazel(ctx context.Context, workspace string) string {
+	included, _ := git.Runner{Dir: workspace}.Run(ctx, "ls-files", "-z", "--", "*.MODULE.bazel") // there may be no repository
+	return xslices.Find(append(strings.Split(included, "\x00"), "MODULE.bazel", "BUILD.bazel", "BUILD"), func(name string) bool {
+		return git.FindConflict([]byte(fsutil.Load(filepath.Join(workspace, name)))) != nil
+	})
 }
 
 // prepareUnderBazel is prepareForBazel for a merge that also upgrades rules_tf_mirror. The script has then kept our side of the lock file
@@ -66,7 +75,7 @@ func (env *environment) prepareLockfile(ctx context.Context, path string, id loc
 	case prepared.WasCutOff:
 		env.say("repaired MODULE.bazel.lock, which was cut off")
 	case prepared.HadMarkers:
-		env.say("merged the two sides of MODULE.bazel.lock")
+		env.say("wrote MODULE.bazel.lock with the entries of both sides")
 	}
 	if len(prepared.Unmerged) > 0 {
 		env.warn([]string{lockfile.UnmergedWarning(prepared.Unmerged)})
@@ -84,7 +93,7 @@ func failToPrepare(err error) error {
 // enterCallersDirectory changes to where the user has typed tflock, because the script starts Bazel at the top of the workspace. Outside
 // the workspace it refuses a relative pattern, which would select other directories than the user means.
 func (f lockFlags) enterCallersDirectory() error {
-	dir, top := os.Getenv(shortcommand.DirectoryVariable), fsutil.RealPath(filepath.Dir(f.lockfile))
+	dir, top := f.directory, fsutil.RealPath(filepath.Dir(f.lockfile))
 	if dir == "" {
 		return nil
 	}
@@ -93,5 +102,5 @@ func (f lockFlags) enterCallersDirectory() error {
 			return usagef("the working directory is outside %s, so %q cannot be relative. Use //DIRECTORY", top, pattern)
 		}
 	}
-	return errors.Join(os.Chdir(dir), os.Setenv("PWD", dir), os.Unsetenv(shortcommand.DirectoryVariable))
+	return errors.Join(os.Chdir(dir), os.Setenv("PWD", dir))
 }

@@ -211,7 +211,7 @@ func (env *environment) runLockCommand(ctx context.Context, c start.Command, com
 	env.stdin = bytes.NewReader(command.Manifest)
 	root := newRootCommand(env)
 	root.SetHelpFunc(printTargetHelp)
-	root.SetArgs(slices.Concat(command.Args, c.Command[1:]))
+	root.SetArgs(slices.Concat(command.Args, []string{"--directory=" + dir}, c.Command[1:]))
 	return root.ExecuteContext(ctx)
 }
 

@@ -22,8 +22,6 @@ const (
 	// ExecutableVariable names the file in which a script wants the path of the executable that Bazel has built.
 	ExecutableVariable = "TFMIRROR_SAVE_EXECUTABLE"
 
-	// DirectoryVariable names the directory in which the user has typed tflock.
-	DirectoryVariable = "TFMIRROR_DIRECTORY"
 	// NameVariable holds the name of the script that has set the variables, such as terragrunt.
 	NameVariable = "TFMIRROR_SCRIPT"
 

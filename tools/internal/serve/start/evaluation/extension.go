@@ -67,8 +67,8 @@ func (c checkout) runExtension(rules rulesarchive.Files) (s served, err error) {
 	return s, nil
 }
 
-// readFacts returns the extension's facts in MODULE.bazel.lock. It fails if that file is missing, empty or cut off by an interrupted
-// repair, even if nothing has to be locked.
+// readFacts returns the extension's facts in MODULE.bazel.lock. It fails if that file is missing, empty or cut off, even if nothing has to
+// be locked.
 func (c checkout) readFacts() (fact.Facts, error) {
 	file, id := Lockfile(c.Workspace)
 	text, err := c.files.read(file)

@@ -169,8 +169,8 @@ func linesThatMayApply(rc bazelrc.Options, scripts string, hasWrapper bool, isGr
 	return lines
 }
 
-// scriptsAroundBazel returns the text of the Bazel on PATH, if that is a script, and of the wrappers that Bazelisk would start instead,
-// without comments. A missing wrapper is watched too, because a pull may add it.
+// scriptsAroundBazel returns the text of the Bazel on PATH, if that is as small as a script, and of the wrappers that Bazelisk would start
+// instead, without comments. A missing wrapper is watched too, because a pull may add it.
 func scriptsAroundBazel(r Request, watch func(file string)) (text string, hasWrapper bool) {
 	const largeFile = 1 << 20
 	read := func(file string) (exists bool) {
