@@ -50,11 +50,18 @@ func atlantisDefault(t *testing.T) string {
 func TestAtlantisStepKeepsTheVersionOfAProject(t *testing.T) {
 	t.Parallel()
 	testtools.RequireCheckout(t)
-	for i, version := range []string{"1.16.7", atlantisDefault(t)} {
-		script := fmt.Sprintf("bazel() { echo \"$@\"; }; ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s\n%s",
-			version, atlantisDefault(t), atlantisStep(t))
-		if flags := run(t, t.TempDir(), nil, "bash", "-c", script); strings.Contains(flags, "//tf:version="+version) != (i == 0) {
-			t.Errorf("%s gets %s", version, flags)
+	top := t.TempDir()
+	for _, name := range []string{"MODULE.bazel", "bin/bazel", ".rules_tf_mirror/bin/with_mirror", "live/main.tf"} {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(top, name)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		testtools.WriteScript(t, filepath.Join(top, name), "#!/bin/sh\necho \"${0##*/} $*\"\n")
+	}
+	for version, want := range map[string]string{"1.16.7": "//tf:version=1.16.7 ", atlantisDefault(t): "with_mirror --locked --env=sh"} {
+		script := fmt.Sprintf("PATH='%s/bin':$PATH ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s\n%s",
+			top, version, atlantisDefault(t), atlantisStep(t))
+		if got := run(t, filepath.Join(top, "live"), nil, "bash", "-c", script); !strings.Contains(got, want) {
+			t.Errorf("%s runs %s, want %s", version, got, want)
 		}
 	}
 }
