@@ -251,3 +251,19 @@ func TestMergeKeepsThePinOfACallThatOneSideAdds(t *testing.T) {
 	w.lock(0, "--check", fromMain, "--forbid-downgrade")
 	w.expectSame("dev and prod", "tried old", w.inRuns("dev", "prod"))
 }
+
+// The merge has removed dev's block, and the user then restores the call. The other side has not added that call.
+func TestReturnToABranchAfterAMergeGetsTheTip(t *testing.T) {
+	testtools.Long(t)
+	w := newBranchTeam(t, "dev")
+	call := w.read("dev/main.tf")
+	w.diverge(func() {
+		w.write("dev/main.tf", localBackend)
+		w.lock(0)
+	}, func() { w.write("README.md", "other") })
+	w.advance("new")
+	w.git("merge", "main")
+	w.write("dev/main.tf", call)
+	w.lock(0)
+	w.expectSame("dev and prod", "new old", w.inRuns("dev", "prod"))
+}

@@ -30,8 +30,9 @@ func hasSeveralReleases(g gathered, base fact.Facts) bool {
 	return len(had) > 1 || len(has) > 1
 }
 
-// editedDefault returns how an edit of version in tf.download has changed the default release, since the base or else since HEAD. It is
-// nil if both sides have one release, since the facts then show the change, and if MODULE.bazel does not have plain strings.
+// editedDefault returns how an edit of version in tf.download has changed the default release: since the base, or since HEAD in a run that
+// writes. It is nil for a check without a base, and if both sides have one release, since the facts then show the change. It is also nil if
+// either default is unknown, because it is not locked or not a plain string.
 func editedDefault(ctx context.Context, g gathered, r *LockReport) *resolution.Change {
 	request := g.Verify.Request
 	has := selectableVersions(g, r.Facts)

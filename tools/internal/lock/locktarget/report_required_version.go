@@ -125,8 +125,9 @@ func lockedToolVersion(request *fact.Request, facts fact.Facts) string {
 	return cmp.Or(selectedVersion(request, facts), request.ToolVersion) // the latter is from before an upgrade
 }
 
-// requiredVersions returns the required_version constraints of a directory and of the modules that it calls, keyed by a place such as
-// "prod/main.tf:3". base is the directory to which the file names in d are relative.
+// requiredVersions returns the required_version constraints of a directory and of the modules that it calls. The key is a place for
+// messages: "prod/main.tf:3", or "prod/main.tf:7: versions.tf of SOURCE" for a remote module. Files that a unit replaces in its source are
+// skipped. base is the directory to which the file names in d are relative.
 func requiredVersions(d *config.Directory, base string) map[string]config.ToolRequirement {
 	all := map[string]config.ToolRequirement{}
 	for _, required := range d.ToolRequirements {

@@ -2,6 +2,7 @@ package pin_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -36,7 +37,7 @@ func TestEditsOfABot(t *testing.T) {
 			r.lock("")
 			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0")
 		},
-		"all stored versions stay until the next upgrade, because prod's may be the oldest": func(r *repository) {
+		"several versions stay until the next upgrade, because prod's may be the oldest": func(r *repository) {
 			r.lockAndCommit("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.lockAndCommit("--upgrade=acme/widget:1.2.0 --root=//dev")
 			r.propose("acme/widget 1.3.0", "dev", "prod")
@@ -45,6 +46,18 @@ func TestEditsOfABot(t *testing.T) {
 			r.publish("acme/widget 1.4.0")
 			r.lock("--upgrade=acme/widget:1.4.0")
 			r.mirrors("acme/widget 1.3.0 unused; acme/widget 1.4.0")
+		},
+		"weekly edits leave only the five newest": func(r *repository) {
+			for minor := 1; minor <= 7; minor++ {
+				release := fmt.Sprintf("acme/widget 1.%d.0", minor)
+				if minor > 3 {
+					r.publish(release)
+				}
+				r.propose(release, "dev", "prod")
+				r.lockAndCommit("")
+			}
+			r.mirrors("acme/widget 1.2.0 unused; acme/widget 1.3.0 unused; acme/widget 1.4.0 unused; acme/widget 1.5.0 unused; " +
+				"acme/widget 1.6.0 unused; acme/widget 1.7.0")
 		},
 		"it stays although a constraint refuses the edit of one directory": func(r *repository) {
 			r.root("prod", "acme/widget < 1.2")

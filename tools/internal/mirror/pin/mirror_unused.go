@@ -89,10 +89,15 @@ func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 		return true
 	}
 	stored := h.stored[r.source]
-	isEdited, isSteady := len(without(before, stored)) > 0, len(before) == len(now) && len(without(now, before)) == 0
-	if len(without(now, stored)) == 0 {
-		return isEdited || isSteady
+	isEdited := len(without(before, stored)) > 0
+	if isEdited && hasVersions(r.source) {
+		isNewer := func(version string) bool { return compareVersions(version, r.version) > 0 }
+		return len(filter(without(stored, now), isNewer)) < maxUnusedAfterEdit
 	}
-	// After an edit of the records, such as a bot's, nothing says which versions it has replaced. The next --upgrade removes the others.
-	return isEdited && hasVersions(r.source)
+	isSteady := len(before) == len(now) && len(without(now, before)) == 0
+	return len(without(now, stored)) == 0 && (isEdited || isSteady)
 }
+
+// maxUnusedAfterEdit is how many unused versions of a source stay after an edit of the records, such as a bot's. Nothing says which
+// versions the edit has replaced, and prod's may be several releases behind dev's. Without a limit, a bundle would grow every week.
+const maxUnusedAfterEdit = 5

@@ -61,5 +61,5 @@ func (l Lockfile) HasProgram(p stage.Program) bool {
 // HasRelease is for the default version of the tool, whose checksum the settings may lack.
 func (l Lockfile) HasRelease(tool provider.Tool, version string) bool {
 	isSame := func(v provider.Version) bool { return v.String() == version }
-	return slices.ContainsFunc(l.facts.ToolVersions(string(tool)), isSame) || l.mentions(version)
+	return slices.ContainsFunc(l.facts.ToolVersions(string(tool)), isSame) || l.mentions(string(tool)+"_"+version+"_") // its repository
 }
