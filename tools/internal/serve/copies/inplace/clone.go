@@ -15,11 +15,15 @@ type Clone map[string]bool
 
 // ReadClone returns nil if a directory is no Git clone. Call it only for the copy of a Git source: the .git of an archive could
 // configure commands.
-func ReadClone(ctx context.Context, dir string) Clone {
-	if !fsutil.Exists(filepath.Join(dir, ".git")) {
+func ReadClone(ctx context.Context, dir string) Clone { return ReadCopyOfClone(ctx, dir, dir) }
+
+// ReadCopyOfClone is ReadClone for a directory into which the files of a clone were copied, without its .git.
+func ReadCopyOfClone(ctx context.Context, clone, dir string) Clone {
+	gitDir, err := filepath.Abs(filepath.Join(clone, ".git"))
+	if err != nil || !fsutil.Exists(gitDir) {
 		return nil
 	}
-	runner := git.Runner{Dir: dir, Flags: []string{"--git-dir=.git", "-c", "core.fsmonitor="}}
+	runner := git.Runner{Dir: dir, Flags: []string{"--git-dir=" + gitDir, "-c", "core.fsmonitor="}}
 	committed, err := runner.Run(ctx, "ls-tree", "-r", "-z", "--name-only", "HEAD")
 	if err != nil {
 		return nil

@@ -63,23 +63,20 @@ func (d *directory) withDownload(
 	return moduleStamp{Files: files}, untouched
 }
 
-// committedFiles reads the commit that the tool has downloaded for a call. Of several calls of one package, only the first gets a .git.
-// The others have copies of that clone, so their files are compared with its files.
+// committedFiles reads the commit that the tool has downloaded for a call. Of several calls of one package, only one gets a .git.
+// The others have copies of that clone, so their files are compared with its commit.
 func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) inplace.Clone {
 	if clone := inplace.ReadClone(ctx, d.packageDir(key)); clone != nil {
 		return clone
 	}
-	files, own := inplace.Clone{}, inplace.Fingerprint(d.packageDir(key))
+	files := inplace.Clone{}
 	for _, other := range d.found {
 		source, err := module.ParseSource(other.Source, d.locked.tool)
 		if err != nil || source.Package != module.WithoutCommit(pkg.Source) || other.Version != pkg.Version {
 			continue
 		}
-		if clone := inplace.ReadClone(ctx, d.packageDir(other.Key)); clone != nil {
-			original := inplace.Fingerprint(d.packageDir(other.Key))
-			for name, isUnchanged := range clone {
-				files[name] = files[name] || isUnchanged && own[name] == original[name]
-			}
+		for name, isUnchanged := range inplace.ReadCopyOfClone(ctx, d.packageDir(other.Key), d.packageDir(key)) {
+			files[name] = files[name] || isUnchanged
 		}
 	}
 	return files
