@@ -37,8 +37,12 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 	}
 	path, id := evaluation.Lockfile(request.Workspace)
 	prepared, err := env.prepareLockfile(ctx, path, id)
+	step := lockfile.OnlyStep
+	if prepared.WasCutOff || prepared.IsMerged {
+		step = lockfile.SecondStep
+	}
 	if prepared.WasCutOff || prepared.IsInMerge {
-		request.Command = append(slices.Clone(request.Command), fmt.Sprintf("--merge-step=%d", lockfile.SecondStep))
+		request.Command = append(slices.Clone(request.Command), fmt.Sprintf("--merge-step=%d", step))
 	}
 	return request, err
 }

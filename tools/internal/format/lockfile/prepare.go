@@ -20,6 +20,7 @@ type Prepared struct {
 	WasCutOff  bool
 	IsInMerge  bool     // Git's index has the sides of a conflict
 	HadMarkers bool     // the file itself had that conflict
+	IsMerged   bool     // false if an earlier run or the user has merged the file, so that it is neither side
 	Unmerged   []string // as from MergeOthers
 }
 
@@ -46,7 +47,7 @@ func Prepare(ctx context.Context, path string, own ID) (p Prepared, _ error) {
 			return p, os.Remove(path) // Bazel writes a new one
 		}
 	}
-	if p.IsInMerge {
+	if p.IsMerged = p.IsInMerge && (p.WasCutOff || isOneSide(ctx, path, text)); p.IsMerged {
 		file, err := parseBazel(path, text)
 		if err != nil {
 			return p, err
@@ -61,6 +62,13 @@ func Prepare(ctx context.Context, path string, own ID) (p Prepared, _ error) {
 	}
 	return p, err
 }
+
+func isOneSide(ctx context.Context, path string, text []byte) bool {
+	isText := func(side []byte) bool { return bytes.Equal(withoutCR(side), withoutCR(text)) }
+	return isText(stage(ctx, path, "2")) || isText(stage(ctx, path, "3"))
+}
+
+func withoutCR(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\r"), nil) }
 
 // CheckTheirSide returns ErrUnknownSide unless Git's index has a conflict of the lockfile, and the lock target can find its other side.
 func CheckTheirSide(ctx context.Context, path string) error {

@@ -51,9 +51,9 @@ func TestPrepareMergesOnlyWhatTheLockTargetCanRead(t *testing.T) {
 			out, _ := cmd.CombinedOutput() // a conflict is a failure
 			path := filepath.Join(cmd.Dir, "MODULE.bazel.lock")
 			want := map[error]string{nil: merged, ErrUnknownSide: fsutil.Load(path)}[c.want]
-			for range 2 {
+			for _, isFirst := range []bool{true, false} {
 				prepared, err := Prepare(t.Context(), path, ID{})
-				if got := fsutil.Load(path); !errors.Is(err, c.want) || got != want || err == nil && !prepared.IsInMerge {
+				if got := fsutil.Load(path); !errors.Is(err, c.want) || got != want || prepared.IsMerged != (isFirst && err == nil) {
 					t.Fatalf("got %+v, %v and:\n%s\nafter:\n%s", prepared, err, got, out)
 				}
 			}
