@@ -17,7 +17,7 @@ import (
 )
 
 // write changes the files, for the lock target and for sync. Each file is replaced whole, in an order that lets the next run repair
-// what a killed one has left:
+// what a killed one has left. Only a committed .terraform.lock.hcl needs the same command again; see pin.ErrOverruledEdit.
 //
 //  1. The locked.tfversions files, which decide the versions.
 //  2. mirror_json gets its lines and its decisions. If the run ends here, the extension fetches the missing facts.

@@ -1,10 +1,18 @@
 package pin
 
-import "rules_tf_mirror/tools/internal/support/debuglog"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/debuglog"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
 
 // reasons explain each Origin in the debug log.
 var reasons = [...]string{
-	Requested: "--upgrade selects it",
+	Requested: "it is the newest release that the constraints allow, or the one that --upgrade or --like asks for",
 	LockFile:  "the committed .terraform.lock.hcl has it",
 	Pinned:    "the directory has it locked already, and its constraints still allow it",
 	Inherited: "the other targets of the module have it",
@@ -27,9 +35,14 @@ func (c *Catalog) LogVersions(p *Plan) {
 			if use.Version == "" && !hasVersions(use.Source) {
 				continue
 			}
+			var cause Cause
+			if isChange(use.Old, use.Version) {
+				cause = use.Cause
+			}
 			debuglog.Print("version to lock", "directory", consumer.Name(), "source", use.Source, "constraint", use.Constraint,
-				"had", use.Old, "gets", use.Version, "because", reasons[use.origin], "cause_of_change", use.Cause,
-				"upgrade", chooser.describeUpgrade(chooser.upgrades(consumer, use), chooser.isUpgraded(consumer, use)))
+				"had", use.Old, "gets", use.Version, "because", reasons[use.origin], "cause_of_change", cause,
+				"upgrade", chooser.describeUpgrade(chooser.upgrades(consumer, use), chooser.isUpgraded(consumer, use)),
+				"constraints_from", describeWants(consumer.JointWants(use, p.Now.Tool)))
 		}
 		for _, call := range consumer.Config.Calls {
 			if branch := branchOf(call.Source, p.Now.Tool); branch != "" {
@@ -57,4 +70,11 @@ func (c chooser) describeUpgrade(isAsked, isPossible bool) string {
 		return "requested, but held back"
 	}
 	return "requested"
+}
+
+// describeWants says where each part of a provider's constraint is written.
+func describeWants(wants []config.Want) string {
+	return strings.Join(xslices.Map(wants, func(w config.Want) string {
+		return strings.TrimSpace(fmt.Sprintf("%s %s:%d (%s)", w.Module, w.File, w.Line, cmp.Or(w.Text, "any version")))
+	}), "; ")
 }

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/support/bazel"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -267,6 +268,7 @@ type result struct {
 
 func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.Printer) result {
 	labels := xslices.Map(missing, func(r repository) string { return "@@" + r.name + "//:" + cmp.Or(r.target, "package") })
+	debuglog.Print("Bazel is needed", "because", "no repository cache has the archives of "+strings.Join(namesOf(missing), ", "))
 	out.Print(printer.Note, "fetching %s", printable.Few(namesOf(missing)))
 	output, err := f.build(ctx, labels, out)
 	failed := slices.DeleteFunc(slices.Clone(missing), isCurrent)

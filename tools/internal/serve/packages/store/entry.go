@@ -142,7 +142,7 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 		return context.Cause(ctx)
 	}
 	if err == nil {
-		e.log("the store lacks the package, so its archive is unpacked")
+		e.log("the store lacks the package")
 		makeRoom()
 		err = s.fillFromAny(ctx, e)
 	}
