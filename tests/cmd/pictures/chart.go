@@ -16,7 +16,7 @@ type figures struct {
 	groups    []group
 }
 
-// group is the bars for one kind of machine.
+// group is the bars for one kind of job.
 type group struct {
 	title string
 	bars  []bar
@@ -25,12 +25,10 @@ type group struct {
 type bar struct {
 	label, color string
 	seconds      float64
-	note         string // follows the time
 }
 
 // tableHeader fixes the order of the columns, by which readFigures labels the bars.
-const tableHeader = "| | `.terraform.lock.hcl` | Fresh job: plain | Short command | `bazel run` " +
-	"| Warm: plain | Short command | `bazel run` | Unpacked bundle |"
+const tableHeader = "| Job | Plain Terraform | rules_tf_mirror | Speedup |"
 
 // readFigures takes the figures from benchmarks.md, so that the chart cannot show another run, or round differently.
 func readFigures(input io.Reader) (figures, error) {
@@ -46,29 +44,23 @@ func readFigures(input io.Reader) (figures, error) {
 		}
 		return match
 	}
-	const duration = `(\d+\.\d) s`
-	processor := find("the processor", `on an idle ([^.]+ SHA instructions)`)
-	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+`, or`)
-	row := find("the row without a .terraform.lock.hcl",
-		regexp.QuoteMeta(tableHeader)+`[^#]*?\| One root module \| none \|`+strings.Repeat(` `+duration+`[^|]*\|`, 7))
+	groupOf := func(title, job string) group {
+		row := find("the row "+job, regexp.QuoteMeta(tableHeader)+`[^#]*?\| `+job+` \| (\d+\.\d) s \| (\d+\.\d) s \|`)
+		if row == nil {
+			return group{}
+		}
+		plain, _ := strconv.ParseFloat(row[1], 64) // the pattern matches only numbers
+		ours, _ := strconv.ParseFloat(row[2], 64)
+		return group{title, []bar{{"Terraform, cached plugins", muted, plain}, {"rules_tf_mirror", accent, ours}}}
+	}
+	processor := find("the processor", `on an idle ([^.,]+ SHA instructions)`)
+	groups := []group{
+		groupOf("Fresh CI job", "Without that file"), groupOf("Second root module in that job", "A second root module in the same job"),
+	}
 	if err != nil {
 		return figures{}, err
 	}
-	seconds := func(digits string) float64 {
-		value, _ := strconv.ParseFloat(digits, 64) // the patterns match only numbers
-		return value
-	}
-	return figures{processor[1], []group{
-		{"Fresh CI job", []bar{
-			{"Terraform, downloading", muted, seconds(download[2]), ", " + download[1] + " requests"},
-			{"Terraform, cached plugins", muted, seconds(row[1]), ""},
-			{"rules_tf_mirror", accent, seconds(row[2]), ""},
-		}},
-		{"Warm machine", []bar{
-			{"Terraform, cached plugins", muted, seconds(row[4]), ""},
-			{"rules_tf_mirror", accent, seconds(row[5]), ""},
-		}},
-	}}, nil
+	return figures{processor[1], groups}, nil
 }
 
 // The layout, in pixels. The labels have room for a wide font, such as DejaVu Sans.
@@ -106,10 +98,10 @@ func drawChart(f figures) string {
 			width := int(longestBar * b.seconds / longest)
 			text(2*margin, foreground, b.label)
 			fmt.Fprintf(&svg, "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"%s\"/>\n", barsLeft, y-13, width, barHeight, b.color)
-			text(barsLeft+width+8, foreground, fmt.Sprintf("%.1f s%s", b.seconds, b.note))
+			text(barsLeft+width+8, foreground, fmt.Sprintf("%.1f s", b.seconds))
 		}
 	}
 	y += groupGap + barPitch
-	text(margin, muted, f.processor+". Downloads use loopback, and the other setups send no request.")
+	text(margin, muted, f.processor+". Neither sends a request.")
 	return frame(chartWidth, y+margin, svg.String())
 }

@@ -46,11 +46,10 @@ const benchmarksPage = `Single runs on an idle A & B
 without SHA instructions.
 
 ` + tableHeader + `
-|---|---|---|---|---|---|---|---|---|
-| One root module | none | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) | 4.0 s (2.0) |
-| | committed | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s (1.0) |
-
-The default sends 56 requests, and takes 40.0 s, or 50.0 s with a committed file.
+|---|---|---|---|
+| With a committed file | 50.0 s | 1.0 s | 50.0 |
+| Without that file | 40.0 s | 12.5 s | 3.2 |
+| A second root module in the same job | 8.0 s | 2.0 s | 4.0 |
 `
 
 func TestBarsHaveOneScale(t *testing.T) {
@@ -70,10 +69,10 @@ func TestBarsHaveOneScale(t *testing.T) {
 	for _, bar := range picture.Shapes[1:] { // after the background
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{400, 100, 125, 80, 20}; !slices.Equal(widths, want) {
+	if want := []int{400, 125, 80, 20}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
 	}
-	for _, want := range []string{">40.0 s, 56 requests<", ">12.5 s<", "A &amp; B without SHA instructions"} {
+	for _, want := range []string{">40.0 s<", ">12.5 s<", "A &amp; B without SHA instructions"} {
 		if !strings.Contains(chart, want) {
 			t.Errorf("the chart lacks %q:\n%s", want, chart)
 		}
@@ -81,7 +80,7 @@ func TestBarsHaveOneScale(t *testing.T) {
 }
 
 func TestChartNeedsEveryFigure(t *testing.T) {
-	for _, part := range []string{"SHA", "Warm: plain", "none", "8.0 s", "56", "40.0 s"} {
+	for _, part := range []string{"SHA", "Speedup", "Without", "8.0 s", "40.0 s"} {
 		if _, err := draw("chart", strings.NewReader(strings.Replace(benchmarksPage, part, "", 1))); err == nil {
 			t.Errorf("drew a chart from a page without %q", part)
 		}
