@@ -256,14 +256,13 @@ func TestMergeKeepsThePinOfACallThatOneSideAdds(t *testing.T) {
 func TestReturnToABranchAfterAMergeGetsTheTip(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
-	call := w.read("dev/main.tf")
 	w.diverge(func() {
 		w.write("dev/main.tf", localBackend)
 		w.lock(0)
 	}, func() { w.write("README.md", "other") })
 	w.advance("new")
 	w.git("merge", "main")
-	w.write("dev/main.tf", call)
+	w.write("dev/untracked.tf", moduletest.Call("again", w.source, ""))
 	w.lock(0)
 	w.expectSame("dev and prod", "new old", w.inRuns("dev", "prod"))
 }

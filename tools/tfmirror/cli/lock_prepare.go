@@ -32,10 +32,13 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 		return request, nil
 	}
 	// The markers of the lock file must stay until Bazel can start, since they keep other commands from saving what our side gives.
-	if name := conflictThatStopsBazel(ctx, request.Workspace); name != "" {
+	if name := conflictThatStopsBazel(ctx, request); name != "" {
 		return request, fail(codeNotRun, fmt.Errorf("%s has a merge conflict. Resolve it, then run tflock again", name))
 	}
 	path, id := evaluation.Lockfile(request.Workspace)
+	if request.Bazel == "" && hasConflict(path) { // the script reports the missing Bazel
+		return request, nil
+	}
 	prepared, err := env.prepareLockfile(ctx, path, id)
 	step := lockfile.OnlyStep
 	if prepared.WasCutOff || prepared.IsMerged {
@@ -48,12 +51,14 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 }
 
 // conflictThatStopsBazel returns the name of a file that has conflict markers and that Bazel needs for the lock target, or "".
-func conflictThatStopsBazel(ctx context.Context, workspace string) string {
-	included, _ := git.Runner{Dir: workspace}.Run(ctx, "ls-files", "-z", "--", "*.MODULE.bazel") // there may be no repository
-	return xslices.Find(append(strings.Split(included, "\x00"), "MODULE.bazel", "BUILD.bazel", "BUILD"), func(name string) bool {
-		return git.FindConflict([]byte(fsutil.Load(filepath.Join(workspace, name)))) != nil
-	})
+func conflictThatStopsBazel(ctx context.Context, request shortcommand.Request) string {
+	included, _ := git.Runner{Dir: request.Workspace}.Run(ctx, "ls-files", "-z", "--", "*.MODULE.bazel") // there may be no repository
+	pkg, _, _ := strings.Cut(strings.TrimLeft(request.LockTarget, "@/"), ":")
+	names := append(git.SplitNul(included), "MODULE.bazel", filepath.Join(pkg, "BUILD.bazel"), filepath.Join(pkg, "BUILD"))
+	return xslices.Find(names, func(name string) bool { return hasConflict(filepath.Join(request.Workspace, name)) })
 }
+
+func hasConflict(path string) bool { return git.FindConflict([]byte(fsutil.Load(path))) != nil }
 
 // prepareUnderBazel is prepareForBazel for a merge that also upgrades rules_tf_mirror. The script has then kept our side of the lock file
 // to build this helper, and restores the conflict after an error.
@@ -78,7 +83,7 @@ func (env *environment) prepareLockfile(ctx context.Context, path string, id loc
 		return prepared, failToPrepare(err)
 	case prepared.WasCutOff:
 		env.say("repaired MODULE.bazel.lock, which was cut off")
-	case prepared.HadMarkers:
+	case prepared.IsWritten:
 		env.say("wrote MODULE.bazel.lock with the entries of both sides")
 	}
 	if len(prepared.Unmerged) > 0 {

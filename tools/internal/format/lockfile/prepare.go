@@ -19,8 +19,8 @@ var ErrUnknownSide = errors.New("MODULE.bazel.lock has a conflict whose other si
 type Prepared struct {
 	WasCutOff  bool
 	IsInMerge  bool     // Git's index has the sides of a conflict
-	HadMarkers bool     // the file itself had that conflict
 	IsMerged   bool     // false if an earlier run or the user has merged the file, so that it is neither side
+	IsWritten  bool
 	Unmerged   []string // as from MergeOthers
 }
 
@@ -40,26 +40,27 @@ func Prepare(ctx context.Context, path string, own ID) (p Prepared, _ error) {
 		if err := CheckTheirSide(ctx, path); err != nil {
 			return p, err
 		}
-		p.HadMarkers, text = true, stage(ctx, path, "2")
+		text = stage(ctx, path, "2")
 	case isCutOff(found):
 		p.WasCutOff = true
 		if text = repair(ctx, path, found); text == nil {
 			return p, os.Remove(path) // Bazel writes a new one
 		}
 	}
+	if !p.IsInMerge && !p.WasCutOff {
+		return p, nil
+	}
+	file, err := parseBazel(path, text) // a merge by hand may have left it invalid, and Bazel would advise deleting it
+	if err != nil {
+		return p, err
+	}
 	if p.IsMerged = p.IsInMerge && (p.WasCutOff || isOneSide(ctx, path, text)); p.IsMerged {
-		file, err := parseBazel(path, text)
-		if err != nil {
-			return p, err
-		}
 		if file, p.Unmerged, err = file.MergeOthers(ctx, own, FirstStep); err != nil {
 			return p, err
 		}
 		text = file.text
 	}
-	if !bytes.Equal(text, found) {
-		_, err = replace(path, found, text)
-	}
+	p.IsWritten, err = replace(path, found, text)
 	return p, err
 }
 

@@ -103,8 +103,8 @@ func (w Reader) Merge(ctx context.Context) (*pin.Merge, error) {
 		m.WithRecords = sync.OnceValue(func() *pin.Merge {
 			w.Present = present
 			full := &pin.Merge{Base: nothing(), Ours: nothing(), Theirs: nothing()}
-			if w.readSides(ctx, full, commits) != nil { // as in a partial clone, which has only Git's result
-				return nil
+			if w.readSides(ctx, full, commits) != nil || w.addOtherEdits(ctx, full.Edited) != nil {
+				return nil // as in a partial clone, which has only Git's result
 			}
 			return full
 		})
@@ -153,6 +153,29 @@ func (w Reader) Edited(ctx context.Context) (map[string]bool, error) {
 		}
 	}
 	return dirs, err
+}
+
+// addOtherEdits adds to a result of Edited the directories with untracked configuration, and the changed files of Terragrunt. Either may
+// have added a module call.
+func (w Reader) addOtherEdits(ctx context.Context, edited map[string]bool) error {
+	head, err := git.At(filepath.Dir(w.Lockfile), "HEAD")
+	if head == nil || edited == nil {
+		return err
+	}
+	changes, err := head.Changes(ctx, "*.hcl")
+	if err != nil {
+		return err
+	}
+	for name := range changes {
+		edited[name] = true
+	}
+	untracked, err := git.Runner{Dir: filepath.Dir(w.Lockfile)}.Run(ctx, "ls-files", "-z", "--others", "--exclude-standard")
+	for _, name := range git.SplitNul(untracked) {
+		if edited[name] = true; filekind.IsConfiguration(path.Base(name), w.Tool) {
+			edited[path.Dir(name)] = true
+		}
+	}
+	return err
 }
 
 // Offline returns a reader for which a partial clone fetches nothing.

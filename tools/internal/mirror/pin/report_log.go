@@ -12,7 +12,7 @@ import (
 
 // reasons explain each Origin in the debug log.
 var reasons = [...]string{
-	Requested: "it is the newest release that the constraints allow, or the one that --upgrade or --like asks for",
+	Requested: "it is the newest release that the constraints allow",
 	LockFile:  "the committed .terraform.lock.hcl has it",
 	Pinned:    "the directory has it locked already, and its constraints still allow it",
 	Inherited: "the other targets of the module have it",
@@ -40,9 +40,9 @@ func (c *Catalog) LogVersions(p *Plan) {
 				cause = use.Cause
 			}
 			debuglog.Print("version to lock", "directory", consumer.Name(), "source", use.Source, "constraint", use.Constraint,
-				"had", use.Old, "gets", use.Version, "because", reasons[use.origin], "cause_of_change", cause,
+				"had", use.Old, "gets", use.Version, "because", p.reasonFor(use), "cause_of_change", cause,
 				"upgrade", chooser.describeUpgrade(chooser.upgrades(consumer, use), chooser.isUpgraded(consumer, use)),
-				"constraints_from", describeWants(consumer.JointWants(use, p.Now.Tool)))
+				"constraints_from", p.describeWants(consumer, use))
 		}
 		for _, call := range consumer.Config.Calls {
 			if branch := branchOf(call.Source, p.Now.Tool); branch != "" {
@@ -72,9 +72,23 @@ func (c chooser) describeUpgrade(isAsked, isPossible bool) string {
 	return "requested"
 }
 
-// describeWants says where each part of a provider's constraint is written.
-func describeWants(wants []config.Want) string {
-	return strings.Join(xslices.Map(wants, func(w config.Want) string {
-		return strings.TrimSpace(fmt.Sprintf("%s %s:%d (%s)", w.Module, w.File, w.Line, cmp.Or(w.Text, "any version")))
+// reasonFor says where the version of a use comes from.
+func (p *Plan) reasonFor(use Use) string {
+	switch {
+	case use.origin == Requested && p.Upgrade.Sources[use.Source] != "":
+		return "--upgrade names it"
+	case use.origin == Requested && len(p.Upgrade.Like) > 0:
+		return "the counterpart in --like decides"
+	}
+	return reasons[use.origin]
+}
+
+// describeWants says where each part of a use's constraint comes from. For a part inside a remote module, that is the module's call.
+func (p *Plan) describeWants(consumer *Consumer, use Use) string {
+	if use.Kind == Module {
+		return fmt.Sprintf("%s:%d", use.Call.File, use.Call.Line)
+	}
+	return strings.Join(xslices.Map(consumer.JointWants(use, p.Now.Tool), func(w config.Want) string {
+		return fmt.Sprintf("%s from %s, at %s:%d", cmp.Or(w.Text, "any version"), cmp.Or(w.Module, "the directory"), w.File, w.Line)
 	}), "; ")
 }

@@ -144,7 +144,9 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	if err == nil {
 		e.log("the store lacks the package")
 		makeRoom()
-		err = s.fillFromAny(ctx, e)
+		if err = s.fillFromAny(ctx, e); err == nil {
+			e.log("unpacked the package into the store")
+		}
 	}
 	if err != nil && ctx.Err() == nil { // a command may go on after this error, and links lead to the old files
 		_ = discard(e.dir)
