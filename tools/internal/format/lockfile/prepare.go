@@ -17,11 +17,11 @@ var ErrUnknownSide = errors.New("MODULE.bazel.lock has a conflict whose other si
 
 // Prepared says what Prepare has found.
 type Prepared struct {
-	WasCutOff  bool
-	IsInMerge  bool     // Git's index has the sides of a conflict
-	IsMerged   bool     // false if an earlier run or the user has merged the file, so that it is neither side
-	IsWritten  bool
-	Unmerged   []string // as from MergeOthers
+	WasCutOff bool
+	IsInMerge bool // Git's index has the sides of a conflict
+	IsMerged  bool // false if an earlier run or the user has merged the file, so that it is neither side
+	IsWritten bool
+	Unmerged  []string // as from MergeOthers
 }
 
 // Prepare gives Bazel a lockfile to start from, with one write. It completes a file that is cut off, and replaces one that has conflict
