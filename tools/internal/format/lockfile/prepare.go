@@ -82,7 +82,8 @@ func CheckTheirSide(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	if merge == nil || merge.Committed != "" || merge.Theirs == "" || !bytes.Equal(textIn(ctx, path, merge.Theirs), theirs) {
+	isInProgress := merge != nil && merge.Committed == ""
+	if !isInProgress || merge.Theirs == "" || !bytes.Equal(textIn(ctx, path, merge.Theirs), theirs) {
 		return ErrUnknownSide
 	}
 	return nil

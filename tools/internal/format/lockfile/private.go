@@ -51,7 +51,8 @@ func privateOfPackage(object []byte) []string {
 	var provider fact.Package
 	_, _ = json.Unmarshal(object, &module), json.Unmarshal(object, &provider) // another extension's members may have other types
 	isModule := strings.HasPrefix(module.Content, "h1:")
-	isProvider := provider.DownloadURL != "" && provider.Filename != "" || provider.Ephemeral || provider.Mirror != ""
+	isFromRegistry := provider.DownloadURL != "" && provider.Filename != ""
+	isProvider := isFromRegistry || provider.Ephemeral || provider.Mirror != ""
 	switch {
 	case isModule && !module.IsPublic():
 		return []string{module.SHA256, module.PackedSHA256}
