@@ -54,6 +54,14 @@ type Directory struct {
 	After     []string `json:"after"`   // the listed directories that it depends on
 	Targets   []string `json:"targets"` // the labels of the root targets that deploy it
 	Stack     string   `json:"stack"`   // the directory of the stack file that generates it, or ""
+
+	// These name deployed directories, whether or not they are listed.
+	Upstream  []string `json:"upstream"`  // those that it is known to depend on directly, without a cycle
+	Unordered []string `json:"unordered"` // the others that it may read: in a cycle, or through an unresolved reference
+	Likely    []string `json:"likely"`    // those of Unordered that such a reference most likely means, without a cycle
+
+	IsProduction bool `json:"production"`
+	IsOwn        bool `json:"own"` // its own files have changed, and not only what it shares with others
 }
 
 // UnknownBackend is Directory.Backend if only a run can tell the type.
@@ -65,6 +73,7 @@ type Selection struct {
 
 	all      []*deployed // sorted by name
 	reasons  map[string]string
+	isOwn    map[string]bool
 	graph    graph
 	warnings []string
 }
@@ -92,7 +101,8 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 		}
 		return s, nil
 	}
-	s.reasons, s.Deleted = s.graph.withReaders(w.reasons(), s.all), w.deleted(ctx)
+	s.reasons, s.isOwn = w.reasons()
+	s.reasons, s.Deleted = s.graph.withReaders(s.reasons, s.all), w.deleted(ctx)
 	if w.changes.Unread != nil {
 		s.warnings = append(s.warnings, w.changes.Unread.Error())
 	}
@@ -145,9 +155,11 @@ func (s *Selection) List(rank func(dir string) int) (listed []Directory, warning
 	listed = []Directory{}
 	for _, name := range order {
 		d := byName[name]
+		upstream, unordered, likely := s.graph.neighbors(name)
 		listed = append(listed, Directory{
 			Directory: name, Program: d.program, Backend: cmp.Or(d.State.Type, UnknownBackend), Reason: s.reasons[name],
 			After: append([]string{}, after[name]...), Targets: append([]string{}, d.targets...), Stack: d.stack,
+			Upstream: upstream, Unordered: unordered, Likely: likely, IsProduction: stage(name) == 1, IsOwn: s.isOwn[name],
 		})
 		if d.err != nil {
 			firstLine, _, _ := strings.Cut(d.err.Error(), "\n")

@@ -3,11 +3,13 @@ package affected
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/statelink"
+	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -15,6 +17,9 @@ import (
 
 // graph has the dependencies between deployed directories, by their names.
 type graph struct {
+	known   statelink.Order // the links that are in no cycle
+	order   statelink.Order // those, and the guesses that close no cycle
+	cyclic  []statelink.Link
 	links   []statelink.Link             // a reader follows its upstream
 	guesses []statelink.Link             // likewise, unless that would close a cycle. They select nothing by themselves
 	readers map[string][]string          // those whose plan may change with a directory, or with a group
@@ -50,7 +55,32 @@ func newGraph(top string, all []*deployed) graph {
 			}
 		}
 	}
+	g.known, g.order = statelink.Order{}, statelink.Order{}
+	g.cyclic = g.known.Extend(g.links)
+	for name, upstreams := range g.known {
+		g.order[name] = slices.Clone(upstreams)
+	}
+	g.order.Extend(g.guesses)
 	return g
+}
+
+// neighbors returns Directory.Upstream, Unordered and Likely.
+func (g graph) neighbors(name string) (upstream, unordered, likely []string) {
+	possible := slices.Clone(g.order[name])
+	for _, l := range g.cyclic {
+		if l.Reader == name && slices.Contains(g.readers[l.Upstream], name) {
+			possible = append(possible, l.Upstream)
+		}
+	}
+	for _, group := range g.groups[name] {
+		possible = append(possible, group.Labels...)
+	}
+	upstream = buildtree.Sorted(g.known[name])
+	others := func(all []string) []string {
+		isOther := func(other string) bool { return other != name && !slices.Contains(upstream, other) }
+		return buildtree.Sorted(xslices.Filter(all, isOther))
+	}
+	return upstream, others(possible), others(g.order[name])
 }
 
 // unitsAt returns the units that the path of a dependency means: a directory, its file, or a stack. all is sorted.

@@ -99,3 +99,25 @@ func TestOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestFactsForDeploying(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, texts{
+		"module/main.tf": "", "net/main.tf": backend("net"), "prod/main.tf": backend("prod") + readsKey("net") + calls("../module"),
+		"hotfix/main.tf": backend("hotfix") + calls("./inner") + calls("../module"), "hotfix/inner/main.tf": "",
+		"x/main.tf": backend("x") + readsKey("y"), "y/main.tf": backend("y") + readsKey("x"),
+		"partial/main.tf": backend("partial") + readsState(`{ key = "net" }`),
+	})
+	r.write(texts{"module/main.tf": "\n", "hotfix/inner/main.tf": "\n", "x/a": "", "partial/a": ""})
+	listed, _, _ := r.list("HEAD")
+	got := xslices.Map(listed, func(d Directory) string {
+		return fmt.Sprint(d.Directory, " ", d.Upstream, d.Unordered, d.Likely, d.IsProduction, d.IsOwn)
+	})
+	want := []string{
+		"hotfix [] [] [] false true", "partial [] [net] [net] false true", "x [] [y] [] false true", "y [] [x] [] false false",
+		"prod [net] [] [] true false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

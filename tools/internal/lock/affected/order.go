@@ -15,9 +15,7 @@ import (
 
 // sort orders the directories that have a rank. after has the listed directories that each depends on, directly or through unlisted ones.
 func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]string, warnings []string) {
-	order := statelink.Order{}
-	cyclic := xslices.Filter(order.Extend(g.links), func(l statelink.Link) bool { _, isListed := ranks[l.Reader]; return isListed })
-	order.Extend(g.guesses)
+	cyclic := xslices.Filter(g.cyclic, func(l statelink.Link) bool { _, isListed := ranks[l.Reader]; return isListed })
 	if len(cyclic) > 0 {
 		warnings = append(warnings, "these dependencies form a cycle, so the order ignores them: "+
 			strings.Join(buildtree.Sorted(xslices.Map(cyclic, statelink.Link.String)), ", "))
@@ -26,7 +24,7 @@ func (g graph) sort(ranks map[string]int) (sorted []string, after map[string][]s
 		byDoubt := cmp.Compare(min(1, len(g.doubts[a])), min(1, len(g.doubts[b])))
 		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(stage(a), stage(b)), byDoubt, strings.Compare(a, b))
 	})
-	after = listedUpstreams(order, ranks)
+	after = listedUpstreams(g.order, ranks)
 	doubted := map[string][]string{}
 	for _, name := range names {
 		for _, doubt := range g.doubts[name] {

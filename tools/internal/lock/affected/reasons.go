@@ -21,15 +21,15 @@ import (
 )
 
 // reasons returns why each directory is selected, without regard to the states that it reads.
-func (w *workspace) reasons() map[string]string {
-	f, reasons := newFiles(w), map[string]string{}
+func (w *workspace) reasons() (_ map[string]string, isOwn map[string]bool) {
+	f, reasons, isOwn := newFiles(w), map[string]string{}, map[string]bool{}
 	anyInput, versionFiles := xslices.Find(w.changes.Changed, f.isInput), w.versionFiles(f)
 	for _, d := range w.deployed {
 		reason := cmp.Or(w.changes.Describe(f.of(d)), w.versionsReason(d), w.changes.Describe(above(versionFiles, w.path(d.name))))
 		if doubt := cmp.Or(w.changes.Describe(anyInput), w.changes.OfAnyPackage()); reason == "" && d.isOpaque && doubt != "" {
 			reason = doubt + ", and this configuration cannot be evaluated"
 		}
-		reasons[d.name] = reason
+		reasons[d.name], isOwn[d.name] = reason, f.hasOwnChange(d)
 	}
 	all := cmp.Or(w.changes.All, w.changes.Terragrunt)
 	if file := xslices.Find(w.changes.Changed, f.isUnclaimed); file != "" { // only now are all claims known
@@ -38,7 +38,24 @@ func (w *workspace) reasons() map[string]string {
 	for name, reason := range reasons {
 		reasons[name] = cmp.Or(reason, all)
 	}
-	return reasons
+	return reasons, isOwn
+}
+
+// hasOwnChange reports whether a directory's own files have changed. Its record counts only by itself, because a new provider in a shared
+// module changes the records of all callers.
+func (f *files) hasOwnChange(d *deployed) bool {
+	if f.of(d) == "" {
+		change := f.changes.RecordChangeOf(f.path(d.name))
+		return !current(change.Old).Equal(current(change.Now))
+	}
+	home := d.name
+	if d.stack != "" && stage(d.stack) == stage(d.name) {
+		home = d.stack
+	}
+	dirs := append(f.owners.modulesBelow(f.path(home)), f.path(home))
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		return len(f.owned[dir]) > 0 && (d.stack != "" || slices.Contains(d.modules, dir))
+	})
 }
 
 // isUnclaimed reports whether a changed file may concern any directory, as a -var-file of a script does. An untracked file is more likely
