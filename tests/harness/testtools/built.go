@@ -1,8 +1,10 @@
 package testtools
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -129,7 +131,12 @@ func build(module, pkg string, sources []string, flags ...string) (string, error
 	if err != nil {
 		return "", err
 	}
-	if err := dependOn(append(sources, "go.mod", "go.sum")...); err != nil {
+	sources = append(sources, "go.mod", "go.sum")
+	if err := dependOn(sources...); err != nil {
+		return "", err
+	}
+	lockName, err := buildLockName(os.DirFS(root), sources, flags)
+	if err != nil {
 		return "", err
 	}
 	cache, err := runGo(root, "env", "GOCACHE")
@@ -137,7 +144,7 @@ func build(module, pkg string, sources []string, flags ...string) (string, error
 		return "", err
 	}
 	// Packages that start together would each link it, and write it while another runs it.
-	lock := flock.New(filepath.Join(cache, "rules_tf_mirror-"+filepath.Base(filepath.Join(module, pkg))+".lock"))
+	lock := flock.New(filepath.Join(cache, lockName))
 	if err := lock.Lock(); err != nil {
 		return "", err
 	}
@@ -155,6 +162,27 @@ func build(module, pkg string, sources []string, flags ...string) (string, error
 		}
 	}
 	return "", fmt.Errorf("go run %s has left no binary in %s; try `go env -u GOCACHEPROG`", pkg, cache)
+}
+
+// buildLockName returns the name of the lock for a build. Checkouts with equal sources share the binary in Go's cache, so they share its
+// lock too. Other checkouts need not wait for them. The name has only one byte of the digest, because Go never deletes these files.
+func buildLockName(checkout fs.FS, sources, flags []string) (string, error) {
+	digest := sha256.New()
+	fmt.Fprintln(digest, flags)
+	for _, source := range sources {
+		err := fs.WalkDir(checkout, source, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || !entry.Type().IsRegular() {
+				return err
+			}
+			content, err := fs.ReadFile(checkout, name)
+			digest.Write(content)
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("rules_tf_mirror-%02x.lock", digest.Sum(nil)[0]), nil
 }
 
 // runGo returns the standard output of the go command.

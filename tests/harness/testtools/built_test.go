@@ -6,7 +6,26 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
+
+func TestOnlyEqualBuildsShareALock(t *testing.T) {
+	lockOf := func(main, readme string, flags ...string) string {
+		checkout := fstest.MapFS{"cmd/main.go": {Data: []byte(main)}, "README.md": {Data: []byte(readme)}}
+		name, err := buildLockName(checkout, []string{"cmd"}, flags)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return name
+	}
+	first := lockOf("a", "a")
+	if got := lockOf("a", "b"); got != first {
+		t.Errorf("with equal sources: got %s, want %s", got, first)
+	}
+	if lockOf("b", "a") == first || lockOf("a", "a", "-race") == first {
+		t.Errorf("a build with other sources or flags waits for %s", first)
+	}
+}
 
 func TestHelperDependsOnlyOnItsSources(t *testing.T) {
 	RequireCheckout(t)
