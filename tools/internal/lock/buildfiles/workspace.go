@@ -8,6 +8,7 @@ import (
 	"context"
 	"path"
 
+	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
@@ -30,6 +31,7 @@ type Options struct {
 	OnlyPins bool // Rules.Repin follows, instead of Rules.Generate
 
 	OnlyFor *buildtree.Requirements // as in buildtree.Options; only with OnlyPins
+	Staged  hclfile.Staged          // as in buildtree.Options
 }
 
 // Workspace is the BUILD files as they were read.
@@ -47,6 +49,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w := &Workspace{Options: o}
 	walk := buildtree.Options{
 		Dir: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Unabridged: o.Unabridged, Required: o.required, OnlyFor: o.OnlyFor,
+		Staged: o.Staged,
 	}
 	t, err := buildtree.Load(ctx, walk, &w.Findings)
 	if err != nil {

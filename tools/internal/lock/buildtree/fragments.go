@@ -42,7 +42,7 @@ func readTerragruntFiles(t *Tree) map[string]TerragruntFile {
 				continue
 			}
 			var f TerragruntFile
-			f.Literals, f.Err = terragrunt.ReadLiterals(t.Abs(path.Join(d.Path, name)), t.Top)
+			f.Literals, f.Err = terragrunt.ReadLiterals(t.Abs(path.Join(d.Path, name)), t.Top, t.Staged)
 			for _, end := range f.Copies {
 				f.Copied = append(f.Copied, endingWith(byName[path.Base(end)], end, d)...)
 			}

@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -14,6 +15,8 @@ type Options struct {
 	Tool       provider.Tool
 	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
 	Unabridged bool   // messages have whole lists
+
+	Staged hclfile.Staged // edited configuration files that are not written yet
 
 	// Required returns the requirements of the lock target, whose patterns stop at Git submodules. Sync writes nothing there. It may be nil.
 	Required func(*Tree) Requirements
@@ -56,8 +59,8 @@ func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
 func (t *Tree) ReadModules(remote config.RemoteFunc) {
 	o := config.Options{
 		Tool: t.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: t.Built.Versions,
-		SkipsOverride: t.SkipsOverride,
-		Base:          t.Abs(path.Dir(t.MirrorJSON)), // the file's wanted_by is relative to it
+		SkipsOverride: t.SkipsOverride, Staged: t.Staged,
+		Base: t.Abs(path.Dir(t.MirrorJSON)), // the file's wanted_by is relative to it
 	}
 	var jobs []config.Job
 	for _, d := range t.Modules {

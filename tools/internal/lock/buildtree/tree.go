@@ -12,6 +12,7 @@ import (
 	"github.com/bazel-contrib/bazel-gazelle/v2/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -25,6 +26,7 @@ type Tree struct {
 	Absent  map[string]bool // directories with a configuration that a sparse checkout leaves out
 
 	SkipsOverride func(path string) bool // as in config.Options; set it before ReadModules
+	Staged        hclfile.Staged         // of Options
 
 	Tool       provider.Tool
 	MirrorJSON string // of Options

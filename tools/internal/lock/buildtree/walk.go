@@ -44,7 +44,7 @@ func readTree(ctx context.Context, o Options, directives *directivesConfigurer, 
 		return &Tree{
 			Top: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Dirs: map[string]*Directory{}, tracked: tracked, Ignored: survey.ignored,
 			related: survey.related, unlisted: survey.unlisted, hasRules: survey.hasRules, ignoredByGit: maps.Clone(survey.ignored),
-			syntaxErrors: map[string][]string{},
+			syntaxErrors: map[string][]string{}, Staged: o.Staged,
 		}
 	}
 	t := newTree()

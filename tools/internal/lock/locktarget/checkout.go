@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/moved"
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
@@ -37,6 +38,7 @@ type Options struct {
 	optional  buildfiles.Targets // reads and writes the optional targets' rules; set by Lock, Sync and the other entry points
 	templates tgunits.Templates  // the remote stack templates that a plan has chosen; nil in the first reading. See settlePlan
 	texts     *module.Texts      // caches the text of those templates; set by open
+	staged    hclfile.Staged     // the files that --edit has changed in memory
 
 	isForecast     bool // the run only predicts what a writing run would select; see WouldRecord
 	isMirrorUnread bool // the manifest has none of the entries of mirror_json; see ForWorkspace

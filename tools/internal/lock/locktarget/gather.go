@@ -50,6 +50,7 @@ func loadRules(ctx context.Context, co checkout, o buildfiles.Options) (rules, e
 	o.MirrorJSON = co.mirror.name
 	o.HasOtherMirrorJSON = len(co.Verify.Request.OtherMirrorJSON) > 0
 	o.Unabridged = co.Unabridged
+	o.Staged = co.staged
 	o.IsToolLocal = co.Verify.Request.LocalTool != ""
 	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Verify.Request, co.facts) })
 	var r rules

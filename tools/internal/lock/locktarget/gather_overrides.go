@@ -45,7 +45,7 @@ func overrideWarnings(g gathered) (warnings []string) {
 // changesRequirement reports whether the override file name changes the provider constraints or remote module calls of its directory.
 func changesRequirement(co checkout, name string) bool {
 	with := config.Job{Dir: co.abs(path.Dir(name)), Options: config.Options{
-		Tool: co.Verify.Request.Tool, Base: co.dir, Install: config.InstallNothing,
+		Tool: co.Verify.Request.Tool, Base: co.dir, Install: config.InstallNothing, Staged: co.staged,
 		Remote: func(config.RemoteCall) *config.Remote { return nil },
 	}}
 	without := with

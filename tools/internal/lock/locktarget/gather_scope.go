@@ -186,7 +186,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Consumer, paths []string
 	o := config.Options{
 		Tool: co.Verify.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Verify.DataDir, Tests: true,
 		Remote: co.remote(), Built: r.built(), SkipsOverride: co.skipsOverride(r.tree),
-		Leftovers: r.units.Leftovers,
+		Leftovers: r.units.Leftovers, Staged: co.staged,
 	}
 	ofPattern := o
 	ofPattern.Install = config.InstallNothing // as in sync, so that every checkout gives the same result

@@ -26,7 +26,7 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 		}
 		jobs = append(jobs, config.Job{Dir: co.abs(d.Path), Options: config.Options{
 			Tool: co.Verify.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), TestsOf: co.abs(tested.Path),
-			Remote: co.remote(), Built: r.built(), Install: config.InstallNothing,
+			Remote: co.remote(), Built: r.built(), Install: config.InstallNothing, Staged: co.staged,
 		}})
 	}
 	for i, read := range config.ReadAll(jobs) {

@@ -63,6 +63,7 @@ func newJob(g gathered, catalog *pin.Catalog, c choice) verifier.Job {
 	o.MergeEvidence = catalog.Evidence
 	o.Built = g.rules.built()
 	o.SkipsOverride = g.skipsOverride(g.rules.tree)
+	o.Staged = g.staged
 	o.IsPartial = c.isPartial
 	o.Record = g.record.inUse
 	o.Selections = c.Selections

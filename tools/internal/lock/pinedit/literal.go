@@ -58,7 +58,7 @@ type literals struct {
 func newLiterals(dir string, units *terragrunt.Evaluator) literals {
 	l := literals{dir: dir, submodules: git.Submodules(dir)}
 	l.parse = once.Memoize(func(file string) *hcl.File {
-		parsed, _ := hclfile.Parse(file) // locking reports an invalid file
+		parsed, _ := hclfile.Parse(file, nil) // locking reports an invalid file
 		return parsed
 	})
 	l.origins = once.Memoize(func(c *pin.Consumer) terragrunt.Origins {

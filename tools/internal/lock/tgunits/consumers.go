@@ -28,7 +28,7 @@ func readConsumers(
 		case u.isFound, len(u.source.Templates) > 0:
 			job := config.Job{Unit: &u.source, Options: config.Options{
 				Tool: t.Tool, Remote: o.Remote, Install: config.InstallNothing, Built: t.Built.Versions, Base: t.Abs(path.Dir(t.MirrorJSON)),
-				SkipsOverride: t.SkipsOverride,
+				SkipsOverride: t.SkipsOverride, Staged: t.Staged,
 			}}
 			if u.isMatched && !u.evaluation.isKnown() {
 				job.Options.Declared = declared

@@ -47,6 +47,7 @@ func newEvaluator(ctx context.Context, t *buildtree.Tree) (_ *terragrunt.Evaluat
 	evaluator := terragrunt.NewEvaluator(top, ignored.has)
 	evaluator.LookupEnv = nil
 	evaluator.Tracked = tracked
+	evaluator.Staged = t.Staged
 	return evaluator, ignored, nil
 }
 

@@ -28,7 +28,7 @@ func readConfigurations(job Job, report *Report) (files []*dependencyLock) {
 		}
 		c, err := config.Read(filepath.Dir(path), config.Options{
 			Tool: job.Request.Tool, Base: filepath.Dir(job.Lockfile), DataDir: job.DataDir, Tests: true, Remote: job.Remote,
-			SkipsOverride: job.SkipsOverride,
+			SkipsOverride: job.SkipsOverride, Staged: job.Staged,
 		})
 		if err == nil {
 			for _, call := range c.MissingLocal {

@@ -3,6 +3,7 @@ package verifier
 import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/hclfile"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -58,7 +59,8 @@ type Job struct {
 	SparedLocks map[string]bool
 	// Built are the providers that Bazel builds. No registry is asked about them, and their entries have no checksums.
 	Built config.BuiltProviders
-	// Remote and SkipsOverride are passed on in config.Options, to read the configuration of each file.
+	// Remote, SkipsOverride and Staged are passed on in config.Options, to read the configuration of each file.
 	Remote        config.RemoteFunc
 	SkipsOverride func(path string) bool
+	Staged        hclfile.Staged
 }
