@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 const (
@@ -198,6 +199,7 @@ exec git "$@"`)
 
 // A killed run leaves its scratch directory, as one with Downloads does.
 func TestConditionalSecretsStayInMemory(t *testing.T) {
+	debuglogtest.Forbid(t, "s3cret")
 	w := moduletest.New(t, provider.Terraform)
 	companyCheckout(w)
 	left := t.TempDir()

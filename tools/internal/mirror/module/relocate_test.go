@@ -10,10 +10,12 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 // A repository that a host block names is neither recorded nor printed, and its recorded commit can be fetched.
 func TestRepositoryBehindHostBlock(t *testing.T) {
+	debuglogtest.Forbid(t, "s3cret")
 	const name = "registry.acme.dev/acme/net/aws"
 	w := moduletest.New(t, provider.OpenTofu)
 	home := t.TempDir()

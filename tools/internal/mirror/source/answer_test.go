@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 var sha = strings.Repeat("0a", 32)
@@ -42,7 +43,7 @@ func locateWith(t testing.TB, tool provider.Tool, body []byte, environ ...string
 
 // TestDownloadAnswer is R-REG-8 to R-REG-13: what is recorded of a good answer. What may be a secret is not.
 func TestDownloadAnswer(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	const plain = "https://cdn.acme.dev/w.zip"
 	const relative = "https://registry.terraform.io/v1/providers/acme/widget/1.4.0/download/linux/w.zip"
 	long := strings.Repeat("s3cret", 17)
@@ -86,7 +87,7 @@ func TestDownloadAnswer(t *testing.T) {
 
 // TestBadDownloadAnswer: what is refused, without a text of the answer.
 func TestBadDownloadAnswer(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	for _, test := range []struct {
 		field  string
 		value  any
@@ -142,7 +143,7 @@ func TestKeysAndHashes(t *testing.T) {
 
 // TestDocumentAddresses: what a download answer may name, and no secret of it in any text.
 func TestDocumentAddresses(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	for reference, kind := range map[string]fact.Kind{
 		"":                             "",
 		"https://cdn.acme.dev/missing": "",

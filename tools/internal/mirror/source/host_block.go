@@ -10,7 +10,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // HostBlock is a server that the user's CLI configuration declares, in a host or network_mirror block. Its URL may have
@@ -22,16 +24,14 @@ type HostBlock struct {
 	secrets []string // what the path may hold of credentials, in each spelling, the longest first
 }
 
-// minSecret is the length of the shortest path segment that is taken for a credential.
-const minSecret = 6
-
 // commonSegments are fixed parts of the paths of registries.
 var commonSegments = []string{"artifactory", "modules", "packages", "providers", "registry", "repository", "terraform"}
 
 // publicHosts serve the packages of the public registries. A URL on one of them works for everybody.
 var publicHosts = []string{"bitbucket.org", "github.com", "gitlab.com", "releases.hashicorp.com"}
 
-// newHostBlock returns the block of a host. Proxies often have that host's name in their path, where it is no secret.
+// newHostBlock returns the block of a host, and has the debug log hide what errors hide. Proxies often have that host's name in their
+// path, where it is no secret.
 func newHostBlock(host string, base *url.URL) *HostBlock {
 	var spellings []string
 	for escaped := range strings.SplitSeq(base.EscapedPath(), "/") {
@@ -43,16 +43,18 @@ func newHostBlock(host string, base *url.URL) *HostBlock {
 		}
 	}
 	secrets := slices.DeleteFunc(spellings, func(text string) bool {
-		return len(text) < minSecret || text == host || slices.Contains(commonSegments, text)
+		return len(text) < printable.MinSecret || text == host || slices.Contains(commonSegments, text)
 	})
 	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	debuglog.Hide(secrets...)
+	debuglog.HidePaths()
 	return &HostBlock{host, base, secrets}
 }
 
 // tokenBlock returns a block whose only secret is the server's token, or nil. It is for URLs that repeat the token.
 func (s *server) tokenBlock() *HostBlock {
 	token := s.token.Reveal()
-	if len(token) < minSecret {
+	if len(token) < printable.MinSecret {
 		return nil
 	}
 	return &HostBlock{host: s.host, base: s.base, secrets: []string{url.QueryEscape(token), url.PathEscape(token), token}}

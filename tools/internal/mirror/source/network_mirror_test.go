@@ -11,6 +11,7 @@ import (
 	fixture "rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 func (w *world) mirror() *fixture.Mirror { return w.Host(mirrorHost).Mirror("/m/", w.widget) }
@@ -48,7 +49,7 @@ func TestMirrorAlone(t *testing.T) {
 // TestMirrorTokens is R-NET-3 and R-CRED-16: the token of the mirror's own host goes with both documents, and
 // with an archive only if that is on the same host and wants it. The provider's own token goes nowhere.
 func TestMirrorTokens(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	for _, test := range []struct {
 		name, location string
 		login          bool
@@ -134,7 +135,7 @@ func TestMirrorURL(t *testing.T) {
 // TestMirrorAnswers is R-NET-7 to R-NET-13: what a mirror may answer. Every failure is final: no other source is
 // asked, unless the mirror says that it lacks the provider or the platform.
 func TestMirrorAnswers(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	const plain = "application/json"
 	zeros := strings.Repeat("0", 64)
 	archive := func(text string) string { return `{"archives":{"linux_amd64":` + text + `}}` }

@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 // store is an OCI registry in memory, on TLS, that counts requests.
@@ -202,7 +203,7 @@ func TestOCIDefects(t *testing.T) {
 // TestOCICredentials: a registry that wants a login gets what container tools have stored for its own host. Else
 // the error says how to log in.
 func TestOCICredentials(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "s3cret")
 	pair := base64.StdEncoding.EncodeToString([]byte("user:s3cret"))
 	for _, test := range []struct {
 		name, variable, file string

@@ -60,6 +60,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 )
 
 // SigningKey is one element of signing_keys.gpg_public_keys in a download answer.
@@ -122,7 +123,20 @@ func (r *Refusal) Unwrap() error { return r.Problem }
 type Reason string
 
 // Decide judges a version by what its registry or mirror answered. ctx ends it at once.
-func Decide(ctx context.Context, in Input) Verdict { return builtIn().decide(ctx, in) }
+func Decide(ctx context.Context, in Input) Verdict {
+	v := builtIn().decide(ctx, in)
+	if v.Err != nil {
+		logRefusal(in.Source.String(), in.Version, v.Err)
+		return v
+	}
+	debuglog.Print("trusted", "source", in.Source, "version", in.Version, "tier", v.Verified.Tier, "signer", v.Verified.Signer,
+		"first_use", in.Signers == nil && in.Recorded == nil, "mirror", in.Mirror, "refused_platforms", len(v.Packages))
+	return v
+}
+
+func logRefusal(source string, version provider.Version, r *Refusal) {
+	debuglog.Print("not trusted", "source", source, "version", version, "because", r.Reason)
+}
 
 // decision is the state of one run of Decide.
 type decision struct {

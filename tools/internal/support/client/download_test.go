@@ -17,6 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 var (
@@ -52,7 +54,7 @@ func drip(n, seconds int) http.HandlerFunc {
 
 // TestDownload: a file is there if and only if its content is the wanted one.
 func TestDownload(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "SECRET")
 	for _, test := range []struct {
 		name     string
 		handler  http.HandlerFunc

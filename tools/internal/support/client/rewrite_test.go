@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"rules_tf_mirror/tools/internal/support/debuglog/debuglogtest"
 )
 
 // TestRewrites follows the tests and the documentation of Bazel's UrlRewriter.
@@ -93,7 +95,7 @@ func TestBadRewrites(t *testing.T) {
 
 // TestRewrittenRequests: each rewritten URL is asked in order, with the login of its own host.
 func TestRewrittenRequests(t *testing.T) {
-	t.Parallel()
+	debuglogtest.Forbid(t, "SECRET")
 	config := `rewrite h.example/both/(.*) down.example/$1
 rewrite h.example/both/(.*) mirror.example/$1
 rewrite h.example/login/(.*) me:pw@mirror.example/$1

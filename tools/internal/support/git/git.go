@@ -59,6 +59,9 @@ func (e *Error) Error() string {
 // Unwrap returns the error of package exec.
 func (e *Error) Unwrap() error { return e.Err }
 
+// objectReaders only read or name an object. They explain no decision, and would be half of the debug log.
+var objectReaders = []string{"cat-file", "ls-tree", "rev-parse"}
+
 // Run returns the standard output of a command. The error is an *Error, or the cause of ctx's end.
 func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", slices.Concat([]string{"-C", r.Dir}, r.Flags, args)...)
@@ -67,7 +70,9 @@ func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
 		cmd.Stdin = strings.NewReader(r.Input)
 	}
 	stdout, stderr, err := r.capture(cmd)
-	debuglog.Print("git", "arguments", strings.Join(args, " "), "in", r.Dir, "error", err) // Flags and Env may have a login
+	if !slices.Contains(objectReaders, args[0]) {
+		debuglog.Print("git", "arguments", strings.Join(args, " "), "in", r.Dir, "error", err) // Flags and Env may have a login
+	}
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}

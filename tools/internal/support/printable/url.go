@@ -8,6 +8,9 @@ import (
 // maxSegment is the length in bytes above which a segment of a path is taken for a signature.
 const maxSegment = 100
 
+// MinSecret is the length in bytes of the shortest text that is taken for a credential. A shorter one would be found in any text.
+const MinSecret = 6
+
 // ShownURL returns what a message may show of a URL.
 func ShownURL(u *url.URL) string {
 	text, _ := URL(u)

@@ -127,6 +127,7 @@ func (c unitCopy) verify(old unitStamp, fresh string, unit terragrunt.Unit) erro
 			return keepEdits(unit, edited, names)
 		}
 	}
+	c.log("compared the copy with the locked source", "source", c.source, "differences", printable.Few(names))
 	if len(names) == 0 {
 		if err := c.vouchFor(pkg, nil); err != nil || len(c.ofHook) == 0 {
 			return err

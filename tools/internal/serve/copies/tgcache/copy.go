@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/copies/inplace"
 	"rules_tf_mirror/tools/internal/serve/inuse"
 	"rules_tf_mirror/tools/internal/serve/printer"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -74,6 +75,11 @@ type unitCopy struct {
 
 func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
 	return unitCopy{cache: c, unit: c.show(dir), top: top, source: s, own: ownNamesOf(dir, unit, s.subdir), isMutable: unit.MayBeMutable}
+}
+
+// log adds a decision about the copy to the debug log. attributes are as for debuglog.Print.
+func (c unitCopy) log(decision string, attributes ...any) {
+	debuglog.Print(decision, append([]any{"unit", c.unit, "copy", c.top}, attributes...)...)
 }
 
 func (c unitCopy) path(names ...string) string { return filepath.Join(c.top, path.Join(names...)) }
@@ -141,6 +147,7 @@ func (c unitCopy) isCopied(name string) bool {
 // unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
 func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old unitStamp, fresh string) error) error {
 	if s := c.readStamp(); c.isCurrent(s) && s.Form == c.form && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
+		c.log("the copy is current", "source", c.source)
 		c.restoreExecutable(s)
 		return nil
 	}
@@ -178,6 +185,7 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old u
 
 // refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
 func (c unitCopy) refill(old unitStamp, fresh string) error {
+	c.log("filling the copy", "had", old.Source, "gets", c.source, "form", c.form)
 	files, pkg := c.rules(fresh, old.Own), inplace.Unpacked(fresh)
 	deletable := maps.Clone(old.Files)
 	maps.DeleteFunc(deletable, func(name, _ string) bool {

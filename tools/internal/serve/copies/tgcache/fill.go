@@ -88,15 +88,18 @@ func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit t
 		return err
 	}
 	if command.Downloads { // only now, or --source-update would bring back the state from before the user's last edit
+		wanted.log("the copy is left to Terragrunt", "because", "the command downloads the source again")
 		return nil
 	}
 	if mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
+		wanted.log("the copy is left to Terragrunt", "because", "the unit may have an init-from-module hook")
 		return nil
 	}
 	if cause := cmp.Or(c.Stale, unlocked); cause != nil {
 		return wanted.leaveUnfilled(cause)
 	}
 	if wanted.isLeftAlone(command, dir, unit) {
+		wanted.log("the copy is left to Terragrunt", "because", "the command uses another source, or can do with the present files")
 		return nil
 	}
 	if outdated := wanted.checkPlan(); outdated != nil && command.IsFiltered { // Check stops the unit if it runs
@@ -141,6 +144,7 @@ func (c Cache) replacesSource(command Command, dir string, unit terragrunt.Unit)
 
 // leaveUnfilled returns ErrStateAtRisk unless the copy can be left to Terragrunt. One that the lock has never covered always can.
 func (c unitCopy) leaveUnfilled(cause error) error {
+	c.log("the copy is not filled", "because", cause)
 	old := c.readStamp()
 	if isNeverLocked := old.Source == "" && errors.Is(cause, ErrNotLocked); isNeverLocked || c.hasVersion() {
 		return nil
