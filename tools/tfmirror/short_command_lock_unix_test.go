@@ -22,7 +22,7 @@ func TestTflockRepairsTheLockFileBeforeBazelStarts(t *testing.T) {
 	const cutOff = "{\n  \"lockFileVersion\": 24,\n  \"fa"
 	for _, origin := range []shortcommand.Origin{shortcommand.Kept, shortcommand.Outdated} {
 		for flags, want := range map[string]string{
-			"": "|--merge-step=2", "--moved a=b": "|--moved|a=b|--merge-step=2", "--check": "|--check", "--upgrade": "|--upgrade",
+			"": "|--merge-step=second", "--moved a=b": "|--moved|a=b|--merge-step=second", "--check": "|--check", "--upgrade": "|--upgrade",
 		} {
 			c.Write(path, cutOff)
 			got, _ := c.start(codeResumed, testtools.Helper(t), origin, strings.Fields("tflock "+flags)...)

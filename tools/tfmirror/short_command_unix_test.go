@@ -162,7 +162,7 @@ func TestOnlyALockThatWritesStartsBazel(t *testing.T) {
 		"--tree": 0, "--table": 0, "--sbom": 0, "--help": 0, "--version": 0, "--check --base=HEAD~": codeResumed,
 		"--why=absent": codeInput, "--misspelled": codeInput, "word": codeInput, "--outdated --prune": codeInput, "--check=a": codeInput,
 		"": codeResumed, "--upgrade --json": codeResumed, "--dry-run --dry-run=false": codeResumed, "--tree=false": codeResumed,
-		"--tree --merge-step=1": codeResumed, "--dry-run --like=a": codeInput,
+		"--tree --merge-step=first": codeResumed, "--dry-run --like=a": codeInput,
 	} {
 		c.start(code, testtools.Helper(t), shortcommand.Kept, strings.Fields("tflock "+flags)...)
 	}

@@ -39,13 +39,9 @@ func (env *environment) prepareForBazel(ctx context.Context, request shortcomman
 	if request.Bazel == "" && hasConflict(path) { // the script reports the missing Bazel
 		return request, nil
 	}
-	prepared, err := env.prepareLockfile(ctx, path, id)
-	step := lockfile.OnlyStep
-	if prepared.WasCutOff || prepared.IsMerged {
-		step = lockfile.SecondStep
-	}
-	if prepared.WasCutOff || prepared.IsInMerge {
-		request.Command = append(slices.Clone(request.Command), fmt.Sprintf("--merge-step=%d", step))
+	outcome, err := env.prepareLockfile(ctx, path, id)
+	if outcome != lockfile.Intact {
+		request.Command = append(slices.Clone(request.Command), "--merge-step="+outcome.NextStep().String())
 	}
 	return request, err
 }
@@ -70,26 +66,26 @@ func (env *environment) prepareUnderBazel(ctx context.Context, o verifier.Option
 	return err
 }
 
-func (env *environment) prepareLockfile(ctx context.Context, path string, id lockfile.ID) (lockfile.Prepared, error) {
+func (env *environment) prepareLockfile(ctx context.Context, path string, id lockfile.ID) (lockfile.Outcome, error) {
 	top := filepath.Dir(path)
 	release, err := fsutil.LockDir(ctx, top, func() { env.say("waiting for another run that locks %s", top) })
 	if err != nil {
-		return lockfile.Prepared{}, failRun(err)
+		return lockfile.Intact, failRun(err)
 	}
 	defer release()
-	prepared, err := lockfile.Prepare(ctx, path, id)
+	outcome, unmerged, err := lockfile.Prepare(ctx, path, id)
 	switch {
 	case err != nil:
-		return prepared, failToPrepare(err)
-	case prepared.WasCutOff:
+		return outcome, failToPrepare(err)
+	case outcome == lockfile.Repaired:
 		env.say("repaired MODULE.bazel.lock, which was cut off")
-	case prepared.IsWritten:
+	case outcome == lockfile.Merged:
 		env.say("wrote MODULE.bazel.lock with the entries of both sides")
 	}
-	if len(prepared.Unmerged) > 0 {
-		env.warn([]string{lockfile.UnmergedWarning(prepared.Unmerged)})
+	if len(unmerged) > 0 {
+		env.warn([]string{lockfile.UnmergedWarning(unmerged)})
 	}
-	return prepared, nil
+	return outcome, nil
 }
 
 func failToPrepare(err error) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/serve/start"
 	"rules_tf_mirror/tools/internal/serve/start/evaluation"
 	"rules_tf_mirror/tools/internal/serve/start/withmirror"
@@ -184,7 +185,7 @@ func lockCommandOf(ctx context.Context, c start.Command) (evaluation.LockCommand
 	wantsHelp, _ := cmd.Flags().GetBool("help")
 	run := evaluation.LockRun{Target: c.LockTarget}
 	switch {
-	case flags.mergeStep != 0: // it precedes every other flag
+	case flags.mergeStep != lockfile.OnlyStep: // it precedes every other flag
 		return evaluation.LockCommand{}, errWrites
 	case isInvalid, wantsHelp, flags.version, flags.isView():
 		run.IsView = true

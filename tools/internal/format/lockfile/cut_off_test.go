@@ -46,9 +46,9 @@ func (d fullDisk) expectRepair(text, last, want string) {
 	d.Helper()
 	writeFile(d, d.path, text[:strings.Index(text, last)+len(last)])
 	for _, wantRepair := range []bool{true, false} {
-		prepared, err := Prepare(d.Context(), d.path, ID{})
-		if got := fsutil.Load(d.path); err != nil || prepared.WasCutOff != wantRepair || got != want {
-			d.Fatalf("behind %q: got %+v, %v and:\n%s\nwant:\n%s", last, prepared, err, got, want)
+		outcome, _, err := Prepare(d.Context(), d.path, ID{})
+		if got := fsutil.Load(d.path); err != nil || (outcome == Repaired) != wantRepair || got != want {
+			d.Fatalf("behind %q: got %+v, %v and:\n%s\nwant:\n%s", last, outcome, err, got, want)
 		}
 	}
 }

@@ -15,53 +15,67 @@ import (
 var ErrUnknownSide = errors.New("MODULE.bazel.lock has a conflict whose other side is in no commit, as after git switch -m, git am or " +
 	"an older stash. No file was changed")
 
-// Prepared says what Prepare has found.
-type Prepared struct {
-	WasCutOff bool
-	IsInMerge bool // Git's index has the sides of a conflict
-	IsMerged  bool // false if an earlier run or the user has merged the file, so that it is neither side
-	IsWritten bool
-	Unmerged  []string // as from MergeOthers
+// Outcome says in which state Prepare has found the lockfile, and what it has done.
+type Outcome int
+
+const (
+	Intact       Outcome = iota // the file is missing, or is neither cut off nor in a merge
+	Repaired                    // it was cut off; in a merge, it now has the entries of both sides too
+	Merged                      // it had conflict markers or was one side, and now has the entries of both sides
+	NothingToAdd                // it is one side, and the other side has nothing that can be added yet
+	MergedBefore                // it is neither side, because an earlier run or the user has merged it
+)
+
+// NextStep returns the step that is left for the lock target, once Bazel has started from the prepared file.
+func (o Outcome) NextStep() MergeStep {
+	if o == Intact || o == MergedBefore {
+		return OnlyStep
+	}
+	return SecondStep
 }
 
 // Prepare gives Bazel a lockfile to start from, with one write. It completes a file that is cut off, and replaces one that has conflict
 // markers with our side. It then merges the other side's entries, except those of the extension own, which the lock target verifies.
-func Prepare(ctx context.Context, path string, own ID) (p Prepared, _ error) {
+// unmerged is as from MergeOthers.
+func Prepare(ctx context.Context, path string, own ID) (_ Outcome, unmerged []string, _ error) {
 	found, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return p, nil
+		return Intact, nil, nil
 	} else if err != nil {
-		return p, err
+		return Intact, nil, err
 	}
-	text := found
-	p.IsInMerge = HasTheirSide(ctx, path)
+	outcome, text, isInMerge := Merged, found, HasTheirSide(ctx, path)
 	switch {
 	case git.FindConflict(found) != nil:
 		if err := CheckTheirSide(ctx, path); err != nil {
-			return p, err
+			return Intact, nil, err
 		}
 		text = stage(ctx, path, "2")
 	case isCutOff(found):
-		p.WasCutOff = true
+		outcome = Repaired
 		if text = repair(ctx, path, found); text == nil {
-			return p, os.Remove(path) // Bazel writes a new one
+			return Repaired, nil, os.Remove(path) // Bazel writes a new one
 		}
-	}
-	if !p.IsInMerge && !p.WasCutOff {
-		return p, nil
+	case !isInMerge:
+		return Intact, nil, nil
+	case !isOneSide(ctx, path, found):
+		outcome = MergedBefore
 	}
 	file, err := parseBazel(path, text) // a merge by hand may have left it invalid, and Bazel would advise deleting it
 	if err != nil {
-		return p, err
+		return Intact, nil, err
 	}
-	if p.IsMerged = p.IsInMerge && (p.WasCutOff || isOneSide(ctx, path, text)); p.IsMerged {
-		if file, p.Unmerged, err = file.MergeOthers(ctx, own, FirstStep); err != nil {
-			return p, err
+	if isInMerge && outcome != MergedBefore {
+		if file, unmerged, err = file.MergeOthers(ctx, own, FirstStep); err != nil {
+			return Intact, nil, err
 		}
 		text = file.text
 	}
-	p.IsWritten, err = replace(path, found, text)
-	return p, err
+	isWritten, err := replace(path, found, text)
+	if outcome == Merged && !isWritten {
+		outcome = NothingToAdd
+	}
+	return outcome, unmerged, err
 }
 
 func isOneSide(ctx context.Context, path string, text []byte) bool {

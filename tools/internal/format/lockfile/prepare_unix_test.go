@@ -52,11 +52,39 @@ func TestPrepareMergesOnlyWhatTheLockTargetCanRead(t *testing.T) {
 			path := filepath.Join(cmd.Dir, "MODULE.bazel.lock")
 			want := map[error]string{nil: merged, ErrUnknownSide: fsutil.Load(path)}[c.want]
 			for _, isFirst := range []bool{true, false} {
-				prepared, err := Prepare(t.Context(), path, ID{})
-				if got := fsutil.Load(path); !errors.Is(err, c.want) || got != want || prepared.IsMerged != (isFirst && err == nil) {
-					t.Fatalf("got %+v, %v and:\n%s\nafter:\n%s", prepared, err, got, out)
+				outcome, _, err := Prepare(t.Context(), path, ID{})
+				isMerged := outcome.NextStep() == SecondStep
+				if got := fsutil.Load(path); !errors.Is(err, c.want) || got != want || isMerged != (isFirst && err == nil) {
+					t.Fatalf("got %+v, %v and:\n%s\nafter:\n%s", outcome, err, got, out)
 				}
 			}
 		})
+	}
+}
+
+func TestOutcomesOfPrepare(t *testing.T) {
+	const keepOurs = "git merge topic; git checkout --ours MODULE.bazel.lock"
+	const reindented = "git switch -qc spaces base; git show main:MODULE.bazel.lock | sed 's/^    /     /' >MODULE.bazel.lock; " +
+		"git commit -qam spaces; git switch -q main; git merge spaces; git checkout --ours MODULE.bazel.lock"
+	for commands, want := range map[string]Outcome{
+		"": Intact, "echo { >MODULE.bazel.lock": Repaired, keepOurs: Merged, reindented: NothingToAdd, "git merge topic; edit both": MergedBefore,
+	} {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", twoBranches+commands)
+		cmd.Dir, cmd.Env = t.TempDir(), git.Environ()
+		out, _ := cmd.CombinedOutput() // a conflict is a failure
+		if got, _, err := Prepare(t.Context(), filepath.Join(cmd.Dir, "MODULE.bazel.lock"), ID{}); got != want || err != nil {
+			t.Errorf("%q: got %v and %v, want %v, after:\n%s", commands, got, err, want, out)
+		}
+	}
+}
+
+func TestMergeStepAsText(t *testing.T) {
+	for text, want := range map[string]MergeStep{"only": OnlyStep, "first": FirstStep, "second": SecondStep, "0": OnlyStep, "2": SecondStep} {
+		if got := MergeStep(-1); got.UnmarshalText([]byte(text)) != nil || got != want {
+			t.Errorf("%s: got %d, want %d", text, got, want)
+		}
+	}
+	if new(MergeStep).UnmarshalText([]byte("third")) == nil {
+		t.Error("an unknown step is accepted")
 	}
 }
