@@ -187,11 +187,7 @@ func (l List) Merge(old build.Expr) build.Expr {
 }
 
 // Sorted returns the distinct values in order, and never nil.
-func Sorted(values []string) []string {
-	values = append([]string{}, values...)
-	slices.Sort(values)
-	return slices.Compact(values)
-}
+func Sorted(values []string) []string { return append([]string{}, xslices.Distinct(values)...) }
 
 // WithFile returns a copy of the directory with another BUILD file.
 func (d Directory) WithFile(f *rule.File) *Directory {

@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -44,7 +43,7 @@ func newWisher(ctx context.Context, request Request) wisher {
 	o := module.Options{Tool: p.Now.Tool, Direct: p.DirectCalls(), Facts: p.Now.Facts, Source: request.Source}
 	w := wisher{Request: request}
 	w.requirements = once.Memoize(func(c *pin.Consumer) []requirement { return requirementsOf(p, c) })
-	w.listing = memoize(func(r pin.Requirement) (*source.Listing, error) { return pin.List(ctx, request.Source, p.Now.Tool, r) })
+	w.listing = once.Each(func(r pin.Requirement) (*source.Listing, error) { return pin.List(ctx, request.Source, p.Now.Tool, r) })
 	w.upstream = once.Memoize(func(gitPackage string) module.Upstream {
 		o := o
 		o.Calls = []fact.Module{{Source: gitPackage}}
@@ -54,16 +53,11 @@ func newWisher(ctx context.Context, request Request) wisher {
 		}
 		return found[0]
 	})
-	w.isAncestor = memoize(func(a ancestry) (bool, error) {
+	w.isAncestor = once.Each(func(a ancestry) (bool, error) {
 		s, _ := module.ParseSource(a.repository, p.Now.Tool) // it is in normal form
 		return module.IsAncestor(ctx, o, s, a.ancestor, a.commit)
 	})
 	return w
-}
-
-func memoize[K comparable, V any](f func(K) (V, error)) func(K) (V, error) {
-	byKey := once.Memoize(func(key K) func() (V, error) { return sync.OnceValues(func() (V, error) { return f(key) }) })
-	return func(key K) (V, error) { return byKey(key)() }
 }
 
 // named returns the version or tag that --upgrade gives for the source of a requirement, if it names that source.
@@ -197,18 +191,11 @@ func (w wisher) counterpartsOf(r requirement) (all []requirement) {
 			return other.Source == r.Source && other.git.Subdir == r.git.Subdir && !other.isRemote
 		})...)
 	}
-	all = prefer(all, func(other requirement) bool { return path.Base(other.call.Site) == path.Base(r.call.Site) })
-	all = prefer(all, func(other requirement) bool { return other.address == r.address })
-	return prefer(all, func(other requirement) bool {
+	all = xslices.Prefer(all, func(other requirement) bool { return path.Base(other.call.Site) == path.Base(r.call.Site) })
+	all = xslices.Prefer(all, func(other requirement) bool { return other.address == r.address })
+	return xslices.Prefer(all, func(other requirement) bool {
 		return path.Base(other.file) == path.Base(r.file) && r.Kind == pin.Provider
 	})
-}
-
-func prefer[T any](all []T, isPreferred func(T) bool) []T {
-	if preferred := xslices.Filter(all, isPreferred); len(preferred) > 0 {
-		return preferred
-	}
-	return all
 }
 
 func textsOf(all []requirement) []string {

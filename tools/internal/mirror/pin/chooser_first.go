@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // This file gives a version to a use whose directory has no current block for it. Its only input from Git's history is Input.OfAbsent.
@@ -120,7 +121,7 @@ func OldestInUse(in Input) func(Requirement) string {
 // constraints that consist of some of r's conditions. It returns "" if there is none.
 func (u usage) oldestFor(r Requirement) string {
 	alike := filter(u[r.Source], func(e Entry) bool { return r.includes(e.Constraint) && r.Allows(e.Version) })
-	if alike = prefer(alike, func(e Entry) bool { return e.Constraint == r.Constraint }); len(alike) == 0 {
+	if alike = xslices.Prefer(alike, func(e Entry) bool { return e.Constraint == r.Constraint }); len(alike) == 0 {
 		return ""
 	}
 	return slices.MinFunc(versionsOf(alike)[r.Source], compareVersions)

@@ -63,3 +63,9 @@ func Memoize[K comparable, V any](f func(K) V) func(K) V {
 		return result.(V)
 	}
 }
+
+// Each is Memoize for a function that can fail, or that is costly. It calls f once for each key, and remembers an error too.
+func Each[K comparable, V any](f func(K) (V, error)) func(K) (V, error) {
+	byKey := Memoize(func(key K) func() (V, error) { return sync.OnceValues(func() (V, error) { return f(key) }) })
+	return func(key K) (V, error) { return byKey(key)() }
+}

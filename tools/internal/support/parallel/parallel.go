@@ -1,7 +1,10 @@
 // Package parallel calls a function for the items of a list concurrently, and waits for all calls. A failure ends no other call.
 package parallel
 
-import "sync"
+import (
+	"cmp"
+	"sync"
+)
 
 // All is the limit with which all calls run at once.
 const All = -1
@@ -9,6 +12,11 @@ const All = -1
 // Each starts the calls in the order of the items. At most limit of them run at a time.
 func Each[T any](limit int, items []T, do func(T)) {
 	Map(limit, items, func(item T) struct{} { do(item); return struct{}{} })
+}
+
+// FirstError is Each for a function that can fail. It returns the first error in the order of the items.
+func FirstError[T any](limit int, items []T, do func(T) error) error {
+	return cmp.Or(Map(limit, items, do)...)
 }
 
 // Map is Each for a function with a result. The results have the order of the items.

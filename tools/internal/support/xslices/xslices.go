@@ -2,6 +2,7 @@
 package xslices
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 )
@@ -23,6 +24,17 @@ func Filter[T any](all []T, keep func(T) bool) (kept []T) {
 	}
 	return kept
 }
+
+// Prefer returns the elements for which a function is true, or all elements if it is true for none.
+func Prefer[T any](all []T, isPreferred func(T) bool) []T {
+	if preferred := Filter(all, isPreferred); len(preferred) > 0 {
+		return preferred
+	}
+	return all
+}
+
+// Distinct returns each value of a list once, sorted, in a new list.
+func Distinct[T cmp.Ordered](all []T) []T { return slices.Compact(slices.Sorted(slices.Values(all))) }
 
 // Find returns the first element for which a function is true, or the zero value.
 func Find[T any](all []T, is func(T) bool) (found T) {

@@ -17,6 +17,12 @@ func TestResults(t *testing.T) {
 	if got := Filter(numbers, isOdd); !slices.Equal(got, []int{3, 1, 3}) || numbers[1] != 2 {
 		t.Errorf("Filter: %v, of %v", got, numbers)
 	}
+	if got, all := Prefer(numbers, isOdd), Prefer([]int{4, 2}, isOdd); !slices.Equal(got, []int{3, 1, 3}) || !slices.Equal(all, []int{4, 2}) {
+		t.Errorf("Prefer: %v and %v", got, all)
+	}
+	if got := Distinct(numbers); !slices.Equal(got, []int{1, 2, 3}) || numbers[0] != 3 {
+		t.Errorf("Distinct: %v, of %v", got, numbers)
+	}
 	if got, none := Find(numbers[1:], isOdd), Find([]int{2}, isOdd); got != 1 || none != 0 {
 		t.Errorf("Find: %v and %v", got, none)
 	}

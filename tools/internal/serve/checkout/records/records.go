@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/bazel"
+	"rules_tf_mirror/tools/internal/support/once"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -41,14 +42,14 @@ type Reader struct {
 // New returns a Reader that gets the stored record of a directory from a function. If that is nil, no directory has one.
 func New(mirror stage.Mirror, tool provider.Tool, read func(dir string) (*tfversions.Record, error)) *Reader {
 	r := &Reader{mirror: mirror, tool: tool}
-	r.read = onceEach(func(dir string) (*tfversions.Record, error) {
+	r.read = once.Each(func(dir string) (*tfversions.Record, error) {
 		if read == nil || dir == "" {
 			return nil, nil
 		}
 		return read(dir)
 	})
 	r.former = sync.OnceValues(r.indexFormer)
-	r.forecasts = onceEach(func(dir string) (Forecast, error) { return r.NextLock(dir) })
+	r.forecasts = once.Each(func(dir string) (Forecast, error) { return r.NextLock(dir) })
 	return r
 }
 
@@ -64,14 +65,6 @@ func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
 	r := New(mirror, tool, files.Record)
 	r.checkout = files
 	return r
-}
-
-func onceEach[T any](compute func(dir string) (T, error)) func(dir string) (T, error) {
-	var results sync.Map
-	return func(dir string) (T, error) {
-		result, _ := results.LoadOrStore(dir, sync.OnceValues(func() (T, error) { return compute(dir) }))
-		return result.(func() (T, error))()
-	}
 }
 
 // Check returns why the file of a directory cannot be used, such as a merge conflict.

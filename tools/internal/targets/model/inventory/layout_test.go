@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // edit is what a branch does to the inventory of three stacks.
@@ -207,7 +209,7 @@ func TestMergesLoseAndMixNothing(t *testing.T) {
 	joining := func(label string, i int) edit {
 		return func(v *Inventory) {
 			adding(label)(v)
-			v.Left[i].ContinuedBy = distinct(append([]string{label}, v.Left[i].ContinuedBy...))
+			v.Left[i].ContinuedBy = xslices.Distinct(append([]string{label}, v.Left[i].ContinuedBy...))
 		}
 	}
 	abandoning := func(i int) edit { return func(v *Inventory) { v.Left = slices.Delete(v.Left, i, i+1) } }

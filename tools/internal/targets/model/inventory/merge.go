@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Sides are the inventories of a merge. Base is empty if it is unknown.
@@ -31,7 +32,7 @@ func (s Sides) Merge(roots []Root) Inventory {
 	for _, left := range s.Theirs.Left {
 		merged.Left = unite(merged.Left, left)
 	}
-	for _, label := range distinct(slices.Concat(slices.Collect(maps.Keys(ours)), slices.Collect(maps.Keys(theirs)))) {
+	for _, label := range xslices.Distinct(slices.Concat(slices.Collect(maps.Keys(ours)), slices.Collect(maps.Keys(theirs)))) {
 		winner, loser := ours[label], theirs[label]
 		if isSame(winner, base[label]) || winner == nil && !isSame(loser, base[label]) {
 			winner, loser = loser, winner

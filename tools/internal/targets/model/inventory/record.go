@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 )
 
@@ -77,7 +78,7 @@ func (c *Comparison) Record(o Outcome) Result {
 	var fresh []Left
 	for _, r := range slices.Concat(c.entries, c.left) {
 		l := r.Left
-		l.ClaimedBy = distinct(r.claimedBy)
+		l.ClaimedBy = xslices.Distinct(r.claimedBy)
 		l.ContinuedBy = c.follow(l.ContinuedBy)
 		_, isLabelTaken := settled[r.Label]
 		switch fate := fateOf(r, settled); {
@@ -86,7 +87,7 @@ func (c *Comparison) Record(o Outcome) Result {
 		case fate == waiting && !r.isLeft && !isLabelTaken:
 			result.Roots = append(result.Roots, l.Entry)
 		case fate == waiting:
-			l.ContinuedBy = distinct(slices.Concat(l.ContinuedBy, r.claimedBy, nonEmpty(r.takenBy)))
+			l.ContinuedBy = xslices.Distinct(slices.Concat(l.ContinuedBy, r.claimedBy, nonEmpty(r.takenBy)))
 			result.Left = append(result.Left, l)
 		case !r.isLeft:
 			gone, rule := Left{Entry: l.Entry, ContinuedBy: c.candidates(r)}, o.leftOverRule(r.Entry)
@@ -108,7 +109,7 @@ func (c *Comparison) Record(o Outcome) Result {
 		case c.hasReappeared(r.Entry, settled):
 		default:
 			l.IsOwn = l.IsOwn && !slices.ContainsFunc(r.ContinuedBy, c.isGone)
-			l.ContinuedBy = distinct(l.ContinuedBy)
+			l.ContinuedBy = xslices.Distinct(l.ContinuedBy)
 			if !c.isRefused(r, settled) {
 				l = k.complete(l)
 			}
@@ -292,7 +293,7 @@ func (k keeper) complete(l Left) Left {
 	if !l.IsOwn && l.Module != "" {
 		l.ContinuedBy = slices.Concat(l.ContinuedBy, k.byModule[l.Module])
 	}
-	l.ContinuedBy = distinct(l.ContinuedBy)
+	l.ContinuedBy = xslices.Distinct(l.ContinuedBy)
 	return l
 }
 
@@ -303,13 +304,11 @@ func unite(all []Left, l Left) []Left {
 		return append(all, l)
 	}
 	if !slices.Equal(all[i].ContinuedBy, l.ContinuedBy) {
-		all[i].ContinuedBy = distinct(slices.Concat(all[i].ContinuedBy, l.ContinuedBy))
+		all[i].ContinuedBy = xslices.Distinct(slices.Concat(all[i].ContinuedBy, l.ContinuedBy))
 		all[i].IsOwn = false
 	}
 	return all
 }
-
-func distinct(labels []string) []string { return slices.Compact(slices.Sorted(slices.Values(labels))) }
 
 func nonEmpty(label string) []string {
 	if label == "" {

@@ -1,15 +1,12 @@
 package install
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"path/filepath"
-	"sync"
 
 	"rules_tf_mirror/tools/internal/format/digest"
-	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/serve/packages/unpacked"
@@ -101,16 +98,4 @@ func (p *Providers) keepCheckpoints(path string, checkpoints checkpoint.List) {
 	if len(checkpoints) > 1 {
 		_ = fsutil.SaveJSON(p.checkpointsFile(path), checkpoints) // they only save time
 	}
-}
-
-// inParallel calls a function for all packages at once, so that the small ones are hashed beside a large one. It returns the first
-// error in their order.
-func inParallel(entries []lockfile.Locked, do func(entry *lockfile.Locked) error) error {
-	errs := make([]error, len(entries))
-	var group sync.WaitGroup
-	for i := range entries {
-		group.Go(func() { errs[i] = do(&entries[i]) })
-	}
-	group.Wait()
-	return cmp.Or(errs...)
 }

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/parallel"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 	"rules_tf_mirror/tools/internal/targets/run/staging"
@@ -97,11 +99,11 @@ func (p *Providers) sharedEntries(ctx context.Context, used []provider.Address) 
 		}
 		entries = append(entries, entry)
 	}
-	err = inParallel(entries, func(entry *lockfile.Locked) (err error) {
-		entry.Hashes, err = p.hashes(ctx, *entry, p.offered[entry.Provider])
-		return err
+	entries, errs := parallel.Try(parallel.All, entries, func(entry lockfile.Locked) (_ lockfile.Locked, err error) {
+		entry.Hashes, err = p.hashes(ctx, entry, p.offered[entry.Provider])
+		return entry, err
 	})
-	if err != nil {
+	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
 	for _, entry := range p.pinned.Entries {

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/parallel"
 )
 
 // Verified returns the installed directories of some providers, by source. It checks them against the lock file as terraform
@@ -25,7 +26,8 @@ func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]
 		}
 		entries = append(entries, p.locked[i])
 	}
-	if err := inParallel(entries, func(entry *lockfile.Locked) error { return p.verify(ctx, *entry) }); err != nil {
+	// All at once, so that the small packages are hashed beside a large one.
+	if err := parallel.FirstError(parallel.All, entries, func(entry lockfile.Locked) error { return p.verify(ctx, entry) }); err != nil {
 		return nil, err
 	}
 	return dirs, nil
@@ -36,11 +38,11 @@ func (p *Providers) VerifyStaged(ctx context.Context) error {
 	if !p.dir.IsStaged() {
 		return nil
 	}
-	return inParallel(p.locked, func(entry *lockfile.Locked) error {
-		if !fsutil.Exists(p.installedDir(*entry)) {
+	return parallel.FirstError(parallel.All, p.locked, func(entry lockfile.Locked) error {
+		if !fsutil.Exists(p.installedDir(entry)) {
 			return nil
 		}
-		return p.verify(ctx, *entry)
+		return p.verify(ctx, entry)
 	})
 }
 
