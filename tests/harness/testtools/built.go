@@ -3,6 +3,7 @@ package testtools
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -27,6 +28,9 @@ var (
 var BuiltHelper = sync.OnceValues(func() (string, error) {
 	if runfilesRoot != "" {
 		return helperInRunfiles()
+	}
+	if path := os.Getenv(helperVariable); path != "" {
+		return path, nil
 	}
 	sources, err := sourcesOf(helperPackage)
 	if err != nil {
@@ -90,7 +94,22 @@ func coverageFlags() []string {
 }
 
 // BuiltProvider is Provider for code that has no test.
-var BuiltProvider = sync.OnceValues(func() (string, error) { return build("tests/provider", ".", []string{"tests/provider"}) })
+var BuiltProvider = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv(providerVariable); path != "" {
+		return path, nil
+	}
+	return build("tests/provider", ".", []string{"tests/provider"})
+})
+
+const helperVariable, providerVariable = "TEST_BUILT_HELPER", "TEST_BUILT_PROVIDER"
+
+// BuiltVariables builds the helper and the provider, and returns the variables with which a test binary uses them. Otherwise each process
+// spends a second on asking Go whether they are up to date.
+func BuiltVariables() ([]string, error) {
+	helper, errHelper := BuiltHelper()
+	provider, errProvider := BuiltProvider()
+	return []string{helperVariable + "=" + helper, providerVariable + "=" + provider}, errors.Join(errHelper, errProvider)
+}
 
 // Helper returns the path of tfmirror, built from this checkout. Other processes use the same file, so do not change it.
 func Helper(t testing.TB) string {
