@@ -35,8 +35,17 @@ func (env *environment) changed(ctx context.Context, flags lockFlags, o locktarg
 	if err != nil {
 		return failRun(err)
 	}
+	if !flags.survey { // tfdeploy has its own words for this
+		for _, dir := range result.Deleted {
+			result.Warnings = append(result.Warnings, dir+" is no longer deployed, so no plan destroys its resources. "+
+				"Unless it has moved, restore it, and destroy them first")
+		}
+	}
 	if !flags.quiet {
 		env.warn(result.Warnings) // also with --json, whose reader is a script that would drop them
+	}
+	if flags.survey {
+		return fact.Write(env.stdout, result.Survey())
 	}
 	if flags.json {
 		deleted := append([]string{}, result.Deleted...)

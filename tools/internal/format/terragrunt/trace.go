@@ -23,8 +23,9 @@ type Trace struct {
 	Reads
 	Relative []string // what may be a relative path that it passes on, such as "../policy.json". Terraform starts it from the source
 
-	IsExcluded  bool // from every plan, by an exclude block or by skip
-	NeedsValues bool // that no stack file supplies, so it is a template
+	IsExcluded    bool // from every plan, by an exclude block or by skip
+	MayBeExcluded bool // it has an exclude block, which may apply in some runs
+	NeedsValues   bool // that no stack file supplies, so it is a template
 
 	Dependencies []Dependency
 	Backend      *config.Backend // of remote_state; nil without one. Its Type is empty and its Settings are nil if they are unknown
@@ -57,7 +58,8 @@ func (s *scope) trace(t *Trace, ofFiles map[string]cty.Value) {
 			t.MaySetOthers = t.MaySetOthers || !layer.scope.ownInputs().IsKnown()
 		}
 	}
-	t.IsExcluded = s.isExcluded()
+	merged, _ := s.merged()
+	t.IsExcluded, t.MayBeExcluded = s.isExcluded(), len(merged[blockKey{kind: "exclude"}]) > 0
 	s.traceDependencies(t)
 	s.traceAutoinclude(t)
 	for i := 0; i < len(s.opened); i++ { // evaluating one file may open others

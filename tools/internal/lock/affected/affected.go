@@ -58,10 +58,6 @@ type Directory struct {
 	// These name deployed directories, whether or not they are listed.
 	Upstream  []string `json:"upstream"`  // those that it is known to depend on directly, without a cycle
 	Unordered []string `json:"unordered"` // the others that it may read: in a cycle, or through an unresolved reference
-	Likely    []string `json:"likely"`    // those of Unordered that such a reference most likely means, without a cycle
-
-	IsProduction bool `json:"production"`
-	IsOwn        bool `json:"own"` // its own files have changed, and not only what it shares with others
 }
 
 // UnknownBackend is Directory.Backend if only a run can tell the type.
@@ -71,11 +67,12 @@ const UnknownBackend = "unknown"
 type Selection struct {
 	Deleted []string // the directories that were deployed at the revision, and no longer are
 
-	all      []*deployed // sorted by name
-	reasons  map[string]string
-	isOwn    map[string]bool
-	graph    graph
-	warnings []string
+	workspace *workspace
+	all       []*deployed // sorted by name
+	reasons   map[string]string
+	isOwn     map[string]bool
+	graph     graph
+	warnings  []string
 }
 
 // ErrSparse says that the checkout lacks directories which the result might have to list.
@@ -94,7 +91,7 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 	if err := w.readDeployed(ctx); err != nil {
 		return nil, err
 	}
-	s := &Selection{all: w.deployed, graph: newGraph(w.top, w.deployed), reasons: map[string]string{}}
+	s := &Selection{workspace: w, all: w.deployed, graph: newGraph(w.top, w.deployed), reasons: map[string]string{}}
 	if w.changes == nil {
 		for _, d := range s.all {
 			s.reasons[d.name] = "there is no base"
@@ -155,11 +152,11 @@ func (s *Selection) List(rank func(dir string) int) (listed []Directory, warning
 	listed = []Directory{}
 	for _, name := range order {
 		d := byName[name]
-		upstream, unordered, likely := s.graph.neighbors(name)
+		upstream, unordered, _ := s.graph.neighbors(name)
 		listed = append(listed, Directory{
 			Directory: name, Program: d.program, Backend: cmp.Or(d.State.Type, UnknownBackend), Reason: s.reasons[name],
 			After: append([]string{}, after[name]...), Targets: append([]string{}, d.targets...), Stack: d.stack,
-			Upstream: upstream, Unordered: unordered, Likely: likely, IsProduction: stage(name) == 1, IsOwn: s.isOwn[name],
+			Upstream: upstream, Unordered: unordered,
 		})
 		if d.err != nil {
 			firstLine, _, _ := strings.Cut(d.err.Error(), "\n")

@@ -44,6 +44,9 @@ type deployed struct {
 	unknown []string // the extension or "" of each file whose directory cannot be computed
 	reads   terragrunt.Reads
 
+	flagFiles     []string // those of reads.Files that a flag names, in TF_CLI_ARGS* or extra_arguments
+	mayBeExcluded bool     // by an exclude block
+
 	providers, calls []string // the sources of its providers and of its remote modules, as far as they are known
 	dependencies     []terragrunt.Dependency
 
@@ -107,8 +110,9 @@ func (w *workspace) newDeployed(name, program string) *deployed {
 	environ := process.Env{"TF_CLOUD_ORGANIZATION=" + stateaddr.ShellOrganization}
 	d.Root = statelink.Root{Label: name, Context: stateaddr.Context{Dir: w.Tree.Abs(name), Checkout: w.Tree.Top, Environ: environ}}
 	for _, file := range tfcli.FlagFiles(w.Environ.Get) {
-		d.reads.Files = append(d.reads.Files, fsutil.RealPath(fsutil.Absolute(w.Tree.Abs(name), file)), fsutil.Absolute(w.Tree.Abs(name), file))
+		d.flagFiles = append(d.flagFiles, fsutil.RealPath(fsutil.Absolute(w.Tree.Abs(name), file)), fsutil.Absolute(w.Tree.Abs(name), file))
 	}
+	d.reads.Files = slices.Clone(d.flagFiles)
 	return d
 }
 
@@ -148,6 +152,7 @@ func (w *workspace) ofModule(ctx context.Context, dir *buildtree.Directory, read
 func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 	d := w.newDeployed(u.Dir, fact.Terragrunt)
 	d.stack, d.dependencies, d.err, d.isOpaque = u.Stack, u.Dependencies, u.Err, u.Err != nil || u.HasUnknownConfiguration
+	d.flagFiles, d.mayBeExcluded = append(d.flagFiles, u.VarFiles...), u.MayBeExcluded || d.isOpaque
 	d.copied = xslices.Map(u.Copied, filepath.ToSlash)
 	d.modules = append(d.modules, d.copied...)
 	d.reads.Add(u.Reads)

@@ -22,6 +22,7 @@ type graph struct {
 	cyclic  []statelink.Link
 	links   []statelink.Link             // a reader follows its upstream
 	guesses []statelink.Link             // likewise, unless that would close a cycle. They select nothing by themselves
+	reads   map[string][]string          // the upstreams of the links that read a state or outputs, by reader
 	readers map[string][]string          // those whose plan may change with a directory, or with a group
 	doubts  map[string][]string          // warnings, by the directory whose dependency is unknown
 	groups  map[string][]statelink.Group // of the states that each directory may read
@@ -33,6 +34,7 @@ const groupPrefix = "\x00"
 
 func newGraph(top string, all []*deployed) graph {
 	g := graph{readers: map[string][]string{}, doubts: map[string][]string{}, groups: map[string][]statelink.Group{}}
+	g.reads = map[string][]string{}
 	g.addStates(all)
 	names := xslices.Map(all, func(d *deployed) string { return d.name })
 	isDeployed := xslices.Set(names)
@@ -64,14 +66,12 @@ func newGraph(top string, all []*deployed) graph {
 	return g
 }
 
-// neighbors returns Directory.Upstream, Unordered and Likely.
+// knownReads returns the directories whose state or outputs one is known to read.
+func (g graph) knownReads(name string) []string { return buildtree.Sorted(g.reads[name]) }
+
+// neighbors returns the fields Upstream, Unordered and Likely of a survey.Directory.
 func (g graph) neighbors(name string) (upstream, unordered, likely []string) {
-	possible := slices.Clone(g.order[name])
-	for _, l := range g.cyclic {
-		if l.Reader == name && slices.Contains(g.readers[l.Upstream], name) {
-			possible = append(possible, l.Upstream)
-		}
-	}
+	possible := slices.Concat(g.order[name], g.reads[name])
 	for _, group := range g.groups[name] {
 		possible = append(possible, group.Labels...)
 	}
@@ -163,6 +163,7 @@ func (g *graph) add(l statelink.Link, readsOutputs bool) {
 	}
 	g.links = append(g.links, l)
 	if readsOutputs {
+		g.reads[l.Reader] = append(g.reads[l.Reader], l.Upstream)
 		g.readers[l.Upstream] = append(g.readers[l.Upstream], l.Reader)
 	}
 }

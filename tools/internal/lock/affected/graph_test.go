@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/survey"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -100,22 +101,35 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-func TestFactsForDeploying(t *testing.T) {
+func TestSurvey(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t, texts{
 		"module/main.tf": "", "net/main.tf": backend("net"), "prod/main.tf": backend("prod") + readsKey("net") + calls("../module"),
 		"hotfix/main.tf": backend("hotfix") + calls("./inner") + calls("../module"), "hotfix/inner/main.tf": "",
 		"x/main.tf": backend("x") + readsKey("y"), "y/main.tf": backend("y") + readsKey("x"),
 		"partial/main.tf": backend("partial") + readsState(`{ key = "net" }`),
+
+		"net/prod.tfvars": "", "net/terraform.tfvars": "", "net/backend.tfvars": "", "net/tests/a.tfvars": "", "net/demo.tfvars": "",
+		"unit/terragrunt.hcl": `inputs = jsondecode(read_tfvars_file("read.tfvars"))` + "\nexclude {\n  if = feature.a.value\n}\n",
+		"unit/main.tf":        "", "unit/read.tfvars": "", "unit/envs/dev.tfvars": "",
 	})
+	r.ignore = []string{"**/demo.tfvars"}
 	r.write(texts{"module/main.tf": "\n", "hotfix/inner/main.tf": "\n", "x/a": "", "partial/a": ""})
-	listed, _, _ := r.list("HEAD")
-	got := xslices.Map(listed, func(d Directory) string {
-		return fmt.Sprint(d.Directory, " ", d.Upstream, d.Unordered, d.Likely, d.IsProduction, d.IsOwn)
+	s, err := r.find("HEAD")
+	r.must(err)
+	got := xslices.Map(s.Survey(func(dir string) int { return map[string]int{"net": -1}[dir] }), func(d survey.Directory) string {
+		text := fmt.Sprint(d.Name, " ", d.Upstream, d.Unordered, d.Likely, d.Reads, d.VariableFiles)
+		for i, isSet := range []bool{d.Reason != "", d.IsOwn, d.IsProduction, !d.IsInRoot, d.MayBeExcluded} {
+			if isSet {
+				text += []string{" changed", " own", " production", " outside", " excludable"}[i]
+			}
+		}
+		return text
 	})
 	want := []string{
-		"hotfix [] [] [] false true", "partial [] [net] [net] false true", "x [] [y] [] false true", "y [] [x] [] false false",
-		"prod [net] [] [] true false",
+		"hotfix [] [] [] [] [] changed own", "unit [] [] [] [] [unit/envs/dev.tfvars] excludable", "x [] [y] [] [y] [] changed own",
+		"y [] [x] [] [x] [] changed", "net [] [] [] [] [net/prod.tfvars] outside", "partial [] [net] [net] [] [] changed own",
+		"prod [net] [] [] [net] [] changed production",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -61,11 +61,13 @@ func (f *files) hasOwnChange(d *deployed) bool {
 // isUnclaimed reports whether a changed file may concern any directory, as a -var-file of a script does. An untracked file is more likely
 // what a sign-in step or a cache has left.
 func (f *files) isUnclaimed(file string) bool {
-	if f.isClaimed[file] || !f.isInput(file) || f.changes.IsUntracked[file] {
-		return false
-	}
-	name := f.relative(file)
-	return !slices.ContainsFunc(f.Ignore, func(pattern string) bool {
+	return !f.isClaimed[file] && f.isInput(file) && !f.changes.IsUntracked[file] && !f.isIgnored(file)
+}
+
+// isIgnored reports whether --ignore matches a file.
+func (w *workspace) isIgnored(file string) bool {
+	name := w.relative(file)
+	return slices.ContainsFunc(w.Ignore, func(pattern string) bool {
 		return doublestar.MatchUnvalidated(pattern, name) || doublestar.MatchUnvalidated(pattern+"/**", name)
 	})
 }

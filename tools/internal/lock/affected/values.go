@@ -19,6 +19,7 @@ import (
 // optionalValues is what some variable files say that Terraform does not load by itself. A script may pass any of them with -var-file.
 type optionalValues struct {
 	isSet  map[string]bool // by the name of a variable
+	files  []string        // the variable files, without those for backends
 	upward []string        // the paths in them, which start from the root module
 
 	backends []map[string]cty.Value // the settings in each file for -backend-config, such as prod.tfbackend or backend.hcl
@@ -43,6 +44,8 @@ func (w *workspace) readOptionalValues() map[string]optionalValues {
 			values := hclfile.ReadValues(file)
 			if isBackend {
 				v.backends = append(v.backends, values)
+			} else if path.Ext(name) != ".tfbackend" {
+				v.files = append(v.files, file)
 			}
 			if strings.Contains(name, ".tfvars") {
 				for variable := range values {

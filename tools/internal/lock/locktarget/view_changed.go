@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/survey"
 	"rules_tf_mirror/tools/internal/lock/affected"
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
@@ -21,8 +22,11 @@ import (
 type Changed struct {
 	Directories []affected.Directory // in the order of their dependencies
 	Deleted     []string
-	Deployed    int // how many directories --root selects, changed or not
-	Warnings    []string
+	Deployed    int      // how many directories --root selects, changed or not
+	Warnings    []string // without those about Deleted
+
+	// Survey describes all deployed directories.
+	Survey func() survey.Survey
 }
 
 // ReadChanged lists the root modules and units whose plan may differ from that at a revision. It reads all directories of the workspace,
@@ -65,9 +69,8 @@ func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions
 	isSelected := func(dir string) bool { return rank(dir) >= 0 }
 	result := &Changed{Deleted: xslices.Filter(selection.Deleted, isSelected), Deployed: xslices.Count(selection.Names(), isSelected)}
 	result.Directories, result.Warnings = selection.List(rank)
-	for _, dir := range result.Deleted {
-		result.Warnings = append(result.Warnings, dir+" is no longer deployed, so no plan destroys its resources. "+
-			"Unless it has moved, restore it, and destroy them first")
+	result.Survey = func() survey.Survey {
+		return survey.Survey{Directories: selection.Survey(rank), Deleted: result.Deleted}
 	}
 	return result, nil
 }
