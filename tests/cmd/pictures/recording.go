@@ -14,7 +14,7 @@ import (
 // The terminal, in characters and pixels.
 const (
 	columns     = 116
-	visibleRows = 22 // the quickstart's upgrade, which is the still frame
+	visibleRows = 22 // the quickstart's promotion, which is the still frame
 	rowHeight   = 17
 	margin      = 14
 	screenWidth = 880

@@ -69,7 +69,7 @@ func (s *story) withoutBazel(ctx context.Context) error {
 		{"Validate", "validate"},
 		{"Plan and apply", "apply -auto-approve"},
 	} {
-		if err := s.command(ctx, c[0], s.terraform, "-chdir=live "+c[1]+" -no-color"); err != nil {
+		if err := s.command(ctx, c[0], s.terraform, "-chdir=live/dev "+c[1]+" -no-color"); err != nil {
 			return err
 		}
 	}
