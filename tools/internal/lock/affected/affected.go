@@ -23,9 +23,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/lock/tgunits"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -100,8 +100,8 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 	}
 	s.reasons, s.isOwn = w.reasons()
 	s.reasons, s.Deleted = s.graph.withReaders(s.reasons, s.all), w.deleted(ctx)
-	if w.changes.Unread != nil {
-		s.warnings = append(s.warnings, w.changes.Unread.Error())
+	if w.changes.Unread() != nil {
+		s.warnings = append(s.warnings, w.changes.Unread().Error())
 	}
 	return s, nil
 }

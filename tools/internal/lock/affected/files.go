@@ -12,7 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/config/fileref"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/once"
@@ -84,14 +84,14 @@ func movedDirectories(changes *changeset.Set) map[string]string {
 	moved, isNew := map[string]string{}, map[string]bool{}
 	for _, file := range changes.Changed {
 		for dir := range parents(file) {
-			if status := changes.Status[file]; moved[dir] == "" && (status == git.Added || status == git.Deleted && !fsutil.Exists(dir)) {
+			if status := changes.Status(file); moved[dir] == "" && (status == git.Added || status == git.Deleted && !fsutil.Exists(dir)) {
 				moved[dir], isNew[dir] = file, status == git.Added
 			}
 		}
 	}
 	hadFiles := map[string]bool{}
 	for _, file := range slices.Concat(changes.Tracked, changes.Changed) {
-		for dir := path.Dir(file); changes.Status[file] != git.Added && !hadFiles[dir]; dir = path.Dir(dir) {
+		for dir := path.Dir(file); changes.Status(file) != git.Added && !hadFiles[dir]; dir = path.Dir(dir) {
 			hadFiles[dir] = true
 		}
 	}
@@ -126,7 +126,7 @@ func (f *files) inModule(dir string) string {
 		for changed, isBelow := range f.changes.Reached(link) {
 			if !isBelow || f.isInput(changed) {
 				file = cmp.Or(file, changed)
-				f.isClaimed[changed] = f.isClaimed[changed] || !fsutil.IsWithin(f.changes.Targets[link], link)
+				f.isClaimed[changed] = f.isClaimed[changed] || !fsutil.IsWithin(f.changes.Target(link), link)
 			}
 		}
 	}
@@ -224,7 +224,7 @@ func (f *files) matches(q query) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		switch {
 		case q.isExact:
-			for file := range f.changes.Reached(q.name + "/\x00") { // no file has that name, so only the way to it counts
+			for file := range f.changes.Leading(q.name) {
 				if !yield(file) {
 					return
 				}

@@ -11,8 +11,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/format/tfversions"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -33,7 +33,7 @@ func (w *workspace) kindOf(file string) kind {
 		return slices.Contains(filekind.ToolDirectories, element) || element == terragrunt.StackDir || element == buildtree.DependencyLock
 	}
 	switch {
-	case w.changes.IsUntracked[file] && slices.ContainsFunc(strings.Split(w.relative(file), "/"), isCache):
+	case w.changes.IsUntracked(file) && slices.ContainsFunc(strings.Split(w.relative(file), "/"), isCache):
 		return leftover
 	case w.changes.IsCompared(file), name == tfversions.FileName:
 		return lockData

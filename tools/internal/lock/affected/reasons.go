@@ -13,8 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -61,7 +61,7 @@ func (f *files) hasOwnChange(d *deployed) bool {
 // isUnclaimed reports whether a changed file may concern any directory, as a -var-file of a script does. An untracked file is more likely
 // what a sign-in step or a cache has left.
 func (f *files) isUnclaimed(file string) bool {
-	return !f.isClaimed[file] && f.isInput(file) && !f.changes.IsUntracked[file] && !f.isIgnored(file)
+	return !f.isClaimed[file] && f.isInput(file) && !f.changes.IsUntracked(file) && !f.isIgnored(file)
 }
 
 // isIgnored reports whether --ignore matches a file.
@@ -108,10 +108,10 @@ func (w *workspace) deleted(ctx context.Context) (dirs []string) {
 	}
 	for _, file := range changeset.Below(w.changes.Changed, w.top) {
 		dir, name := path.Dir(file), path.Base(file)
-		if !definesDirectory(name) || w.owners.isDeployed[dir] || w.changes.Status[file] == git.Added {
+		if !definesDirectory(name) || w.owners.isDeployed[dir] || w.changes.Status(file) == git.Added {
 			continue
 		}
-		wasUnit := w.changes.Status[file] == git.Deleted && !filekind.IsConfiguration(name, provider.OpenTofu) && !w.owners.hasDeployedBelow[dir]
+		wasUnit := w.changes.Status(file) == git.Deleted && !filekind.IsConfiguration(name, provider.OpenTofu) && !w.owners.hasDeployedBelow[dir]
 		if wasUnit || config.BackendInText(file, w.changes.OldText(ctx, file)) != "" && !hasBackend(dir) {
 			dirs = append(dirs, w.relative(dir))
 		}

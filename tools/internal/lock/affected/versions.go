@@ -15,7 +15,7 @@ func (w *workspace) versionsReason(d *deployed) (reason string) {
 	old, now := current(change.Old), current(change.Now)
 	for _, b := range slices.Concat(now, old) {
 		if !old.Of(b.Source).Equal(now.Of(b.Source)) {
-			return w.changes.DescribeSubject(pin.Short(b.Source, w.Tree.Tool), change.File)
+			return w.changes.DescribeIn(pin.Short(b.Source, w.Tree.Tool), change.File)
 		}
 	}
 	if w.changes.OfAnyPackage() == "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/deployment/committed"
@@ -40,7 +40,7 @@ func (c *Change) Base() string { return c.Diff.Base.Name }
 
 // HasLostFiles reports whether the change has deleted a variable or backend file of a root, which then cannot be built.
 func (c *Change) HasLostFiles(d deployment.Deployment) bool {
-	isDeleted := func(name string) bool { return c.Status[c.Path(name)] == git.Deleted }
+	isDeleted := func(name string) bool { return c.Status(c.Path(name)) == git.Deleted }
 	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), isDeleted)
 }
 
@@ -56,7 +56,7 @@ func (c *Change) Before(ctx context.Context, bazel *graph.Bazel, g *graph.Graph,
 	if err != nil {
 		return deployment.Snapshot{}, err
 	}
-	return before, errors.Join(c.Unread, errQuery)
+	return before, errors.Join(c.Unread(), errQuery)
 }
 
 // formerDeployments describes each root of the revision in the cheapest way: by today's rule if its definition has not changed, else by

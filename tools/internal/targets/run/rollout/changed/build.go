@@ -9,7 +9,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -24,7 +24,7 @@ type buildEdit map[string]bool
 func (c *Change) compareBuildFiles(ctx context.Context) {
 	c.edits = map[string]buildEdit{}
 	for _, file := range c.Changed {
-		if !fsutil.IsBuildFile(file) || c.Status[file] == git.Added || c.Status[file] == git.Deleted || c.Targets[file] != "" {
+		if !fsutil.IsBuildFile(file) || c.Status(file) == git.Added || c.Status(file) == git.Deleted || c.Target(file) != "" {
 			continue
 		}
 		oldRoots, oldRest, isOldValid := splitBuildFile(file, c.OldText(ctx, file))

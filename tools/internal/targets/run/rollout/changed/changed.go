@@ -10,7 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 
@@ -61,7 +61,7 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 // Select returns the affected roots, each with the first reason that was found. Dependents of affected roots are affected.
 func (c *Change) Select(g *graph.Graph) map[string]string {
 	selected, own := map[string]string{}, map[string]string{}
-	if len(c.Changed)+len(c.Stray)+len(c.RecordChanges()) == 0 {
+	if c.IsEmpty() && len(c.Stray) == 0 {
 		return selected
 	}
 	c.values = c.allValues(g)

@@ -15,7 +15,7 @@ import (
 // configurationReason looks for what Bazel's graph lacks: providers, remote modules and undeclared files elsewhere.
 func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []string, opaque bool) string {
 	var unreadable string
-	if len(c.Changed)+len(c.RecordChanges()) > 0 {
+	if !c.IsEmpty() {
 		unreadable = "its configuration cannot be analyzed, so any change may affect it"
 	}
 	module := g.Module(root)

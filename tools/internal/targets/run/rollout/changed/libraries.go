@@ -7,7 +7,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 )
 

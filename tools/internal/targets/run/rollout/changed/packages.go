@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"rules_tf_mirror/tools/internal/format/bazellabel"
-	"rules_tf_mirror/tools/internal/mirror/changeset"
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
@@ -22,7 +22,7 @@ import (
 // findShrunkPackages notes the changes that leave no trace in today's graph.
 func (c *Change) findShrunkPackages() {
 	for _, file := range c.Changed {
-		if c.Status[file] == git.Added && fsutil.IsBuildFile(file) {
+		if c.Status(file) == git.Added && fsutil.IsBuildFile(file) {
 			c.shrunk[c.PackageOf(path.Dir(file))] = file
 		} else if !changeset.IsFile(file) { // deleted, or a submodule or a link that may have lost files
 			c.shrunk[c.PackageOf(file)] = file
@@ -66,7 +66,7 @@ func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph
 		former = slices.DeleteFunc(former, func(label string) bool { return slices.Contains(current, label) })
 	}
 	slices.Sort(former)
-	return slices.Compact(former), errors.Join(c.Unread, errBase)
+	return slices.Compact(former), errors.Join(c.Unread(), errBase)
 }
 
 // formerRoots reads the affected BUILD files as the revision had them. It returns the roots with literal names, and

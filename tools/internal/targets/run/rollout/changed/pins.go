@@ -19,7 +19,7 @@ func (c *Change) onlyVersion(root *graph.Rule, a provider.Address, constraint pr
 	}
 	var versions []string
 	for _, entry := range root.Attribute("providers").List {
-		if subject := c.ProviderSubject(entry); subject == c.ProviderSubject(a.String()) || subject == "" {
+		if c.MayName(entry, a) {
 			_, version := config.SplitEntry(entry)
 			versions = append(versions, version)
 		}

@@ -27,7 +27,7 @@ func (c *Change) recordReason(root *graph.Rule, dir string, uses *config.Configu
 			continue
 		}
 		if !c.blocks(change.Old, root, dir, b.Source).Equal(c.blocks(change.Now, root, dir, b.Source)) {
-			return c.DescribeSubject(b.Source, change.File)
+			return c.DescribeIn(b.Source, change.File)
 		}
 	}
 	return ""

@@ -12,10 +12,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/bazelrc"
-	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -25,56 +22,19 @@ const extensionName = "tf_repositories"
 
 // pins is what has changed in the configuration of the whole workspace.
 type pins struct {
-	reasons  map[string]string // by subject
-	first    string            // of those
-	compared map[string]bool   // the files whose statements were compared
-	named    []string          // files and directories that MODULE.bazel refers to
-	around   []string          // local repositories that enclose the workspace, and ignore it
+	reasons  map[subject]string
+	first    string          // of those
+	compared map[string]bool // the files whose statements were compared
+	named    []string        // files and directories that MODULE.bazel refers to
+	around   []string        // local repositories that enclose the workspace, and ignore it
 
 	libraryFiles  []string // what other extensions and repository rules read
 	modules       []string // the names of the repositories of bazel_dep
 	needLibraries bool     // our extension reads a file of theirs
 }
 
-// statements are the contents of a file by their subject: a provider, one version of it, a remote module, or anything.
-type statements map[string][]string
-
-// Subjects besides those of providers and modules.
-const (
-	anything          = ""
-	terragruntRelease = "terragrunt"
-)
-
-func (s statements) add(subject string, value any) {
-	s[subject] = append(s[subject], string(fact.Encode(value)))
-}
-
-// ProviderSubject returns one name for all spellings of a source, with or without a constraint. It is empty for an invalid source.
-func (c *Set) ProviderSubject(entry string) string {
-	dir, name := path.Split(entry)
-	name, _, _ = strings.Cut(name, ":")
-	if a, err := provider.ParseAddress(strings.TrimSpace(dir+name), c.Tool); err == nil {
-		return "provider " + a.String()
-	}
-	return anything
-}
-
-func (c *Set) moduleSubject(source string) string {
-	if parsed, err := module.ParseSource(source, c.Tool); err == nil {
-		return "module " + module.WithoutCommit(parsed.Package)
-	}
-	return anything
-}
-
-// packageSubject is about one package of a remote module. It takes the parts of that package's name in facts.
-func packageSubject(source, version string) string {
-	return withVersion("the package of "+source, version)
-}
-
-func withVersion(subject, version string) string { return strings.TrimSuffix(subject+" "+version, " ") }
-
 func (c *Set) comparePins(ctx context.Context) {
-	c.pins.reasons, c.pins.compared = map[string]string{}, map[string]bool{}
+	c.pins.reasons, c.pins.compared = map[subject]string{}, map[string]bool{}
 	c.compareModuleFile(ctx, c.Path("MODULE.bazel"))
 	c.compare(ctx, c.Path(mirrorjson.DefaultName), c.readMirrorJSON) // which MODULE.bazel need not name
 	c.compare(ctx, c.Path("MODULE.bazel.lock"), c.readLockfile)
@@ -100,29 +60,29 @@ func (c *Set) compare(ctx context.Context, file string, read func(text string) s
 		return
 	}
 	old, now := read(c.OldText(ctx, file)), read(ReadText(file))
-	if c.Unread != nil && !IsFile(file) { // what it said is unknown
+	if c.unread != nil && !IsFile(file) { // what it said is unknown
 		c.All = cmp.Or(c.All, c.Describe(file))
 	}
-	for _, subject := range slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(now)) {
-		slices.Sort(old[subject])
-		slices.Sort(now[subject])
+	for _, about := range slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(now)) {
+		slices.Sort(old[about])
+		slices.Sort(now[about])
 		switch {
-		case slices.Equal(old[subject], now[subject]):
-		case subject == anything:
+		case slices.Equal(old[about], now[about]):
+		case about == anything:
 			c.All = cmp.Or(c.All, c.Describe(file))
-		case subject == terragruntRelease:
+		case about == terragruntRelease:
 			c.Terragrunt = "Terragrunt changed in " + fsutil.Relative(c.Workspace, file)
-		case subject == libraries:
+		case about == libraries:
 			c.Libraries = cmp.Or(c.Libraries, c.Describe(file))
 		default:
-			c.pins.reasons[subject] = c.DescribeSubject(subject, file)
+			c.pins.reasons[about] = c.DescribeIn(about.String(), file)
 		}
 	}
 }
 
-// DescribeSubject returns the reason that a file says something else about a provider or a module.
-func (c *Set) DescribeSubject(subject, file string) string {
-	shown, _, _ := strings.Cut(subject, "?") // a query may hold a token
+// DescribeIn returns the reason that a file says something else about a provider or a module.
+func (c *Set) DescribeIn(what, file string) string {
+	shown, _, _ := strings.Cut(what, "?") // a query may hold a token
 	return shown + " changed in " + fsutil.Relative(c.Workspace, file)
 }
 

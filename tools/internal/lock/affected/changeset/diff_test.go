@@ -46,14 +46,14 @@ func TestBloblessClone(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := map[string]string{dir + "/BUILD": "M", dir + "/gone": git.Deleted, dir + "/script": "M"}
-		if diff := cmp.Diff(want, d.Status); diff != "" {
+		if diff := cmp.Diff(want, d.status); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", script, diff)
 		}
 		if diff := cmp.Diff([]string{dir + "/lib/link", dir + "/link"}, d.Links); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", script, diff)
 		}
-		if text := d.OldText(t.Context(), dir+"/BUILD"); text != wantText || (d.Unread != nil) != (wantText == "") {
-			t.Errorf("%s: got %q, %v", script, text, d.Unread)
+		if text := d.OldText(t.Context(), dir+"/BUILD"); text != wantText || (d.unread != nil) != (wantText == "") {
+			t.Errorf("%s: got %q, %v", script, text, d.unread)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func (c *Set) Describe(file string) string {
 	if file == "" {
 		return ""
 	}
-	verb := cmp.Or(map[string]string{git.Added: "was added", git.Deleted: "was deleted"}[c.Status[file]], "changed")
+	verb := cmp.Or(map[string]string{git.Added: "was added", git.Deleted: "was deleted"}[c.status[file]], "changed")
 	return fsutil.Relative(c.Workspace, file) + " " + verb
 }
 
@@ -63,7 +63,7 @@ func (c *Set) IsCompared(file string) bool { return c.pins.compared[file] }
 
 // OfProvider says how the package of a provider's version has changed. Without a version, any change of that provider counts.
 func (c *Set) OfProvider(source, version string) string {
-	return c.pins.reasons[withVersion(c.ProviderSubject(source), version)]
+	return c.pins.reasons[c.providerSubject(source).at(version)]
 }
 
 // OfModule says how any version of a remote module has changed. It is for a caller whose record does not have that module.

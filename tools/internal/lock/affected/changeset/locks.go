@@ -11,7 +11,7 @@ import (
 // dropGeneratedLocks forgets the changes of dependency lock files that pin nothing, now and in the base. Each run writes such a file
 // anew, also if it is tracked.
 func (d *Diff) dropGeneratedLocks(ctx context.Context) {
-	for file, status := range d.Status {
+	for file, status := range d.status {
 		if path.Base(file) != ".terraform.lock.hcl" {
 			continue
 		}
@@ -19,7 +19,7 @@ func (d *Diff) dropGeneratedLocks(ctx context.Context) {
 			continue
 		}
 		if status == git.Added || lockfile.IsGenerated([]byte(d.OldText(ctx, file))) {
-			delete(d.Status, file)
+			delete(d.status, file)
 		}
 	}
 }

@@ -10,10 +10,6 @@ import (
 	"github.com/bazelbuild/buildtools/labels"
 )
 
-// libraries is the subject of what other extensions and repository rules are told, such as go.mod. They can only change the repositories
-// that they declare.
-const libraries = "libraries"
-
 // splitLibraries divides the statements of a module file into those about other extensions and repository rules, and the rest.
 func splitLibraries(parsed *build.File) (others, rest *build.File) {
 	others, rest = &build.File{Path: parsed.Path}, &build.File{Path: parsed.Path}

@@ -3,6 +3,8 @@ package changeset
 import (
 	"cmp"
 	"context"
+	"iter"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -24,8 +26,11 @@ type RecordChange struct {
 	Old, Now *tfversions.Record
 }
 
-// RecordChanges returns the records in the versions files that have changed, by directory. The two sides of one may be equal.
-func (c *Set) RecordChanges() map[string]RecordChange { return c.versions.changed }
+// RecordChanges yields the records in the versions files that have changed, by directory. The two sides of one may be equal.
+func (c *Set) RecordChanges() iter.Seq2[string, RecordChange] { return maps.All(c.versions.changed) }
+
+// IsEmpty reports whether neither a file nor a record has changed. It disregards Stray.
+func (c *Set) IsEmpty() bool { return len(c.Changed)+len(c.versions.changed) == 0 }
 
 // RecordChangeOf returns that of a directory, which may be a link to another. It is zero if the directory's file has not changed.
 func (c *Set) RecordChangeOf(dir string) RecordChange {
@@ -56,10 +61,10 @@ func (c *Set) compareVersionsFiles(ctx context.Context) {
 			}
 		}
 		if errOld == nil && errNow == nil {
-			delete(c.Status, file)
+			delete(c.status, file)
 		}
 	}
-	c.Changed = slices.DeleteFunc(c.Changed, func(file string) bool { return c.Status[file] == "" })
+	c.Changed = slices.DeleteFunc(c.Changed, func(file string) bool { return c.status[file] == "" })
 }
 
 func (c *Set) parseVersions(file, text string) (tfversions.File, error) {

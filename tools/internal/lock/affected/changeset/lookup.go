@@ -15,7 +15,12 @@ import (
 
 // Reached yields the changed files at or below some paths, following symbolic links. isBelow is false for the file that a path names, and
 // for a link or a submodule on the way to it. A file may come more than once.
-func (d *Diff) Reached(names ...string) iter.Seq2[string, bool] {
+func (d *Diff) Reached(names ...string) iter.Seq2[string, bool] { return d.follow(names, true) }
+
+// Leading yields the changed file that a path names, and each changed link or submodule on the way to it. No file below the path counts.
+func (d *Diff) Leading(name string) iter.Seq2[string, bool] { return d.follow([]string{name}, false) }
+
+func (d *Diff) follow(names []string, descends bool) iter.Seq2[string, bool] {
 	const maxDepth = 128 // ends a link that leads below itself
 	return func(yield func(file string, isBelow bool) bool) {
 		seen := map[string]bool{}
@@ -26,12 +31,15 @@ func (d *Diff) Reached(names ...string) iter.Seq2[string, bool] {
 			}
 			seen[name] = true
 			for above := name; above != path.Dir(above); above = path.Dir(above) {
-				if d.Status[above] != "" && !yield(above, false) {
+				if d.status[above] != "" && !yield(above, false) {
 					return
 				}
-				if target := d.Targets[above]; target != "" {
+				if target := d.targets[above]; target != "" {
 					queue = append(queue, target+name[len(above):])
 				}
+			}
+			if !descends {
+				continue
 			}
 			for _, file := range Below(d.Changed, name) {
 				if !yield(file, true) {
@@ -65,9 +73,9 @@ func (c *Set) Matching(p fileref.Path) iter.Seq[string] {
 	top := c.Path(path.Join(dir, fixed))
 	mayMatch := func(file string) bool {
 		isBehindLink := !strings.HasPrefix(file, top+"/") || slices.ContainsFunc(Below(c.Links, top), func(link string) bool {
-			return strings.HasPrefix(file+"/", c.Targets[link]+"/")
+			return strings.HasPrefix(file+"/", c.targets[link]+"/")
 		})
-		mayHoldFiles := c.wasNoFile[file] || c.Status[file] != git.Deleted && !IsFile(file)
+		mayHoldFiles := c.wasNoFile[file] || c.status[file] != git.Deleted && !IsFile(file)
 		return p.MayRead(fsutil.Relative(c.Workspace, file)) || isBehindLink || mayHoldFiles
 	}
 	return func(yield func(string) bool) {

@@ -33,17 +33,34 @@ func (c *Set) readModuleFile(text string) statements {
 				s.add(c.moduleSubject(tag.AttrString("source")), build.FormatString(statement))
 				continue
 			}
-			if entries := tag.AttrStrings("mirror"); tag.Kind() == proxy+".download" && entries != nil {
-				for _, entry := range entries {
-					s.add(c.ProviderSubject(entry), entry)
-				}
-				tag.DelAttr("mirror")
+			if tag.Kind() == proxy+".download" {
+				c.takeSettings(tag, s)
 			}
 		}
 		rest = append(rest, build.FormatString(statement))
 	}
 	s.add(anything, rest)
 	return s
+}
+
+// indirectSettings are the attributes of tf.download that only guide the choice or the verification of packages, or word messages. They
+// reach a plan through the records and the locked packages, which are compared too.
+var indirectSettings = []string{
+	"exceptions", "exclude_versions", "hub_name", "lock_target", "minimum_release_age", "provider_locks_strict", "signers",
+}
+
+// takeSettings removes the attributes of tf.download that do not concern every plan. It adds those about single providers to s.
+func (c *Set) takeSettings(download *build.Rule, s statements) {
+	if entries := download.AttrStrings("mirror"); entries != nil {
+		for _, entry := range entries {
+			s.add(c.providerSubject(entry), entry)
+		}
+		download.DelAttr("mirror")
+	}
+	for _, name := range indirectSettings {
+		download.DelAttr(name)
+	}
+	download.Call.ForceCompact, download.Call.ForceMultiLine = false, true // one more attribute may have changed the layout
 }
 
 func (c *Set) readMirrorJSON(text string) statements {
@@ -53,7 +70,7 @@ func (c *Set) readMirrorJSON(text string) statements {
 	}
 	s := statements{}
 	for _, entry := range file.Manual() {
-		s.add(c.ProviderSubject(entry), entry)
+		s.add(c.providerSubject(entry), entry)
 	}
 	for key, decision := range file.Record {
 		switch about := fact.ParseKey(key); {
@@ -63,26 +80,26 @@ func (c *Set) readMirrorJSON(text string) statements {
 		case about.Subject == fact.OfModule:
 			s.add(c.moduleSubject(about.Source), []string{key, decision})
 		case about.Subject == fact.OfProvider:
-			s.add(c.ProviderSubject(about.Source), []string{key, decision})
+			s.add(c.providerSubject(about.Source), []string{key, decision})
 		default:
 			s.add(anything, []string{key, decision})
 		}
 	}
 	for _, p := range file.Packages { // a root without a record may get any of them
-		s.add(c.subject(p.Provider, p.Module), p)
+		s.add(c.subjectOf(p.Provider, p.Module), p)
 	}
 	for _, item := range file.Items {
-		s.add(c.subject(item.Entry, item.Module), item)
+		s.add(c.subjectOf(item.Entry, item.Module), item)
 	}
 	return s
 }
 
-// subject takes either a provider or a module.
-func (c *Set) subject(provider, module string) string {
+// subjectOf takes either a provider or a module.
+func (c *Set) subjectOf(provider, module string) subject {
 	if module != "" {
 		return c.moduleSubject(module)
 	}
-	return c.ProviderSubject(provider)
+	return c.providerSubject(provider)
 }
 
 // isPlanIndependent reports whether no plan depends on a fact.
@@ -130,9 +147,9 @@ func (c *Set) readLockfile(text string) statements {
 					s.add(packageSubject(about.Source, about.Version), []any{key, value})
 				}
 			case about.Subject == fact.OfProvider:
-				subject = c.ProviderSubject(about.Source)
+				subject = c.providerSubject(about.Source)
 				if about.Topic == fact.PackageTopic && subject != anything {
-					s.add(withVersion(subject, about.Version), []any{key, value})
+					s.add(subject.at(about.Version), []any{key, value})
 				}
 			}
 			s.add(subject, []any{key, value})

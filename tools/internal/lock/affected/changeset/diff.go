@@ -22,22 +22,33 @@ import (
 type Diff struct {
 	Top     string // of the repository, which may be above the workspace
 	Base    *git.Revision
-	Status  map[string]string // as in git.Change
-	Changed []string          // the keys of Status, sorted
-	Tracked []string
-	Stray   []string          // untracked files of Finder, which are a change only for an expression that names one
-	Targets map[string]string // of symbolic links
-	Links   []string          // the keys of Targets, sorted
-	Unread  error             // why OldText has lacked a file
+	Changed []string // sorted
+	Tracked []string // sorted
+	Links   []string // all symbolic links, sorted
+	Stray   []string // untracked files of Finder, which are a change only for an expression that names one
 
-	IsUntracked map[string]bool // those of Changed that are in neither the commit nor Git's index
-
-	wasNoFile map[string]bool // those of Changed that the commit has as a link or a submodule
+	status      map[string]string
+	targets     map[string]string
+	isUntracked map[string]bool
+	wasNoFile   map[string]bool // those of Changed that the commit has as a link or a submodule
+	unread      error
 }
+
+// Status returns that of a file, as in git.Change. It is empty if the file has not changed.
+func (d *Diff) Status(file string) string { return d.status[file] }
+
+// Target returns the absolute target of a symbolic link. It is empty for any other file.
+func (d *Diff) Target(link string) string { return d.targets[link] }
+
+// IsUntracked reports whether a changed file is in neither the commit nor Git's index.
+func (d *Diff) IsUntracked(file string) bool { return d.isUntracked[file] }
+
+// Unread returns why OldText has lacked a file so far, or nil.
+func (d *Diff) Unread() error { return d.unread }
 
 // readDiff compares the working tree with a commit.
 func readDiff(ctx context.Context, workspace, commit string) (*Diff, error) {
-	d := &Diff{Status: map[string]string{}, Targets: map[string]string{}, IsUntracked: map[string]bool{}, wasNoFile: map[string]bool{}}
+	d := &Diff{status: map[string]string{}, targets: map[string]string{}, isUntracked: map[string]bool{}, wasNoFile: map[string]bool{}}
 	up, err := git.Runner{Dir: workspace}.Line(ctx, "rev-parse", "--show-cdup")
 	if err != nil {
 		return nil, fmt.Errorf("--changed needs a git repository: %w", err)
@@ -52,7 +63,7 @@ func readDiff(ctx context.Context, workspace, commit string) (*Diff, error) {
 	}
 	for name, change := range changes {
 		file := path.Join(d.Top, name)
-		d.Status[file] = change.Status
+		d.status[file] = change.Status
 		d.wasNoFile[file] = change.OldMode == git.SymlinkMode || change.OldMode == git.SubmoduleMode
 	}
 	untracked, err := d.Base.Untracked(ctx)
@@ -63,18 +74,19 @@ func readDiff(ctx context.Context, workspace, commit string) (*Diff, error) {
 		if file := path.Join(d.Top, name); filekind.IsFinderFile(path.Base(file)) {
 			d.Stray = append(d.Stray, file)
 		} else if !bazel.IsConvenienceLink(file) {
-			d.IsUntracked[file] = d.Status[file] == ""
-			d.Status[file] = git.Added
+			d.isUntracked[file] = d.status[file] == ""
+			d.status[file] = git.Added
 			d.addLink(file)
 		}
 	}
 	if err := d.listTracked(ctx, d.Top); err != nil {
 		return nil, err
 	}
+	slices.Sort(d.Tracked) // a submodule's files come early
 	d.Base.Prefetch(ctx, definitionFiles...)
 	d.dropGeneratedLocks(ctx)
-	delete(d.Status, path.Join(workspace, filekind.Inventory)) // it only remembers the rules
-	d.Changed, d.Links = slices.Sorted(maps.Keys(d.Status)), slices.Sorted(maps.Keys(d.Targets))
+	delete(d.status, path.Join(workspace, filekind.Inventory)) // it only remembers the rules
+	d.Changed, d.Links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, nil
 }
 
@@ -115,13 +127,13 @@ func (d *Diff) addLink(file string) {
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(filepath.Dir(file), target)
 		}
-		d.Targets[file] = path.Clean(filepath.ToSlash(target))
+		d.targets[file] = path.Clean(filepath.ToSlash(target))
 	}
 }
 
 // OldText returns the text of a file in the base commit. It is empty if there is none, or if a partial clone lacks it.
 func (d *Diff) OldText(ctx context.Context, file string) string {
-	switch d.Status[file] {
+	switch d.status[file] {
 	case "":
 		return ReadText(file)
 	case git.Added:
@@ -129,8 +141,8 @@ func (d *Diff) OldText(ctx context.Context, file string) string {
 	}
 	name := fsutil.Relative(d.Top, file)
 	text, err := d.Base.Read(ctx, name)
-	if err != nil && d.Unread == nil {
-		d.Unread = fmt.Errorf("cannot read %s at %s: %w\nA partial clone needs access to its remote; "+
+	if err != nil && d.unread == nil {
+		d.unread = fmt.Errorf("cannot read %s at %s: %w\nA partial clone needs access to its remote; "+
 			"otherwise clone without --filter", name, d.Base.Name, err)
 	}
 	return strings.TrimPrefix(string(text), textfile.BOM)
