@@ -1,5 +1,5 @@
 # Tests and previews merge requests, and applies the default branch once a person has approved its plans.
-# Set-up: docs/targets/deploying.md of rules_tf_mirror.
+# Set-up: docs/integrations/deploying.md of rules_tf_mirror.
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"

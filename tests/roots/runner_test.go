@@ -150,7 +150,8 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 	}
 	temp, log := r.prepare(name)
 	event, err := json.Marshal(map[string]any{
-		"sender": forges.Reviewer, "inputs": map[string]string{"plans": t.plans}, "pull_request": map[string]int{"number": 7},
+		"sender": forges.Reviewer, "inputs": map[string]string{"run": forges.RunOfPush, "plans": t.plans},
+		"pull_request": map[string]int{"number": 7},
 	})
 	r.must(err, os.WriteFile(temp+"/event", event, 0o600))
 	expand := strings.NewReplacer("${{ secrets.PLAN_KEY }}", planKey, "${{ github.token }}", forges.Token,

@@ -14,7 +14,7 @@ if _tfmirror_links=$(/bin/sh -ec '
   bin=$(CDPATH= cd -P -- "$(dirname -- "$1")/.." && pwd)/.rules_tf_mirror/bin
   links=${XDG_DATA_HOME:-$HOME/.local/share}/rules_tf_mirror$bin
   mkdir -p "$links"
-  for name in terraform tofu terragrunt tflint tflock with_mirror; do
+  for name in terraform tofu terragrunt tflint tflock tfdeploy with_mirror; do
     [ "$(readlink "$links/$name")" = "$bin/$name" ] || ln -sf "$bin/$name" "$links"
   done
   printf %s "$links"

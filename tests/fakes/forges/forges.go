@@ -85,6 +85,7 @@ func Start(t testing.TB, state State) *Server {
 		"GET /user": func(*http.Request) (int, any) { return http.StatusForbidden, nil },
 		"GET /repos/acme/infra/environments/production":   s.environment,
 		"GET /repos/acme/infra/actions/runs/42/approvals": s.reviews,
+		"GET /repos/acme/infra/actions/runs/{id}":         run,
 		"GET /repos/acme/infra/issues/7/comments":         s.list,
 		"POST /repos/acme/infra/issues/7/comments":        s.write,
 		"PATCH /repos/acme/infra/issues/comments/{id}":    s.write,
@@ -129,11 +130,32 @@ func (s *Server) Comments() []Comment {
 	return slices.Clone(s.state.Comments)
 }
 
+// The runs of GitHub. Each has the commit of GitHubEnv, unless its name says otherwise.
+const (
+	RunOfPush        = "41"
+	RunOfPullRequest = "40"
+	RunOfOtherCommit = "39"
+
+	commit = "c0ffee"
+)
+
+func run(r *http.Request) (int, any) {
+	switch r.PathValue("id") {
+	case RunOfPush, "42":
+		return http.StatusOK, object{"event": "push", "head_sha": commit}
+	case RunOfPullRequest:
+		return http.StatusOK, object{"event": "pull_request", "head_sha": commit}
+	case RunOfOtherCommit:
+		return http.StatusOK, object{"event": "push", "head_sha": "decade"}
+	}
+	return http.StatusNotFound, nil
+}
+
 // GitHubEnv returns the variables of a job that do not depend on its event.
 func (s *Server) GitHubEnv() []string {
 	return []string{
 		"GITHUB_ACTIONS=true", "GITHUB_API_URL=" + s.URL, "GITHUB_SERVER_URL=" + s.URL, "GITHUB_REPOSITORY=acme/infra", "GITHUB_RUN_ID=42",
-		"GITHUB_REF_NAME=main", "GITHUB_WORKFLOW_REF=acme/infra/.github/workflows/deploy.yaml@refs/heads/main",
+		"GITHUB_REF_NAME=main", "GITHUB_WORKFLOW_REF=acme/infra/.github/workflows/deploy.yaml@refs/heads/main", "GITHUB_SHA=" + commit,
 	}
 }
 

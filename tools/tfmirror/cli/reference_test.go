@@ -44,7 +44,7 @@ const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
 
 const targetCommandsHead = "# Commands of the Bazel targets\n\n" + generatedMark + "\n\n" +
 	"This page shows the `--help` of `//:roots` and `//:sync`. Both can print [JSON](json.md).\n" +
-	"Each step of [`roots ci`](deploying.md) has its own `--help`.\n"
+	"Each step of [`roots ci`](../integrations/deploying.md) has its own `--help`.\n"
 
 // targetCommands are those that only the optional targets need.
 var targetCommands = []string{"roots", "sync"}

@@ -20,6 +20,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/directories"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 )
 
 // version is the release of tfmirror, which Main sets.
@@ -180,6 +182,9 @@ func runCommand(ctx context.Context, env *environment) error {
 	}
 	if len(env.args) > 1 && env.args[1] == shortcommand.Flag {
 		return env.runShortCommand(ctx)
+	}
+	if len(env.args) == 2 && env.args[1] == step.Command && os.Getenv(directories.StepVariable) != "" {
+		return env.serveDirectory(ctx)
 	}
 	target, err := params.Find(env.args[0], os.Getenv)
 	if err != nil {

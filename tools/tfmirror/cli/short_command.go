@@ -47,14 +47,21 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 			if request, err = env.prepareForBazel(ctx, request); err != nil {
 				return err
 			}
-			return env.resumeScript(request, reason)
+			return env.resumeScript(request, reason, os.Environ())
 		}
 		_, _ = warnings.WriteTo(env.stderr) // like every other message
 		return env.runLockCommand(ctx, c, command)
 	}
+	if c.Command[0] == shortcommand.Deploy {
+		cmd := newDeployCommand(env, c, &warnings)
+		cmd.SilenceUsage, cmd.SilenceErrors, cmd.CompletionOptions.DisableDefaultCmd = true, true, true
+		cmd.SetOut(env.stdout)
+		cmd.SetArgs(c.Command[1:])
+		return cmd.ExecuteContext(ctx)
+	}
 	if c.ChecksCache() {
 		if err := c.CheckCache(); err != nil {
-			return env.resumeScript(request, err)
+			return env.resumeScript(request, err, os.Environ())
 		}
 		return nil
 	}
@@ -65,27 +72,33 @@ func (env *environment) runShortCommand(ctx context.Context) error {
 			return fail(codeNotRun, err)
 		}
 	} else if settings, err = c.WithoutBazel(ctx); err != nil {
-		return env.resumeScript(request, err)
+		return env.resumeScript(request, err, os.Environ())
 	}
 	_, _ = warnings.WriteTo(env.stderr)
-	hub.SetAlias(settings.HubName)
-	hub.SetLockAlias(settings.LockTarget)
-	settings.Shell.IsShortCommand = true
+	settings = asShortCommand(settings)
 	if c.Command[0] == shortcommand.WithMirror {
 		return env.runShortWithMirror(ctx, c, settings)
 	}
 	return env.becomeLockedProgram(ctx, c, settings)
 }
 
+// asShortCommand marks the settings as those of a script, and has messages use their names for our targets.
+func asShortCommand(s wrapper.Settings) wrapper.Settings {
+	hub.SetAlias(s.HubName)
+	hub.SetLockAlias(s.LockTarget)
+	s.Shell.IsShortCommand = true
+	return s
+}
+
 // resumeScript has the script ask Bazel. It prints only the first line of the reason, because Bazel words any advice.
-func (env *environment) resumeScript(request shortcommand.Request, reason error) error {
+func (env *environment) resumeScript(request shortcommand.Request, reason error, environ []string) error {
 	line, _, _ := strings.Cut(strings.ReplaceAll(reason.Error(), request.Workspace+"/", ""), "\n")
 	debuglog.Print("Bazel is needed", "command", request.Command[0], "because", line)
 	if request.ShowsReason() {
 		env.say("Bazel is needed: %s", line)
 	}
 	script := request.Refusal()
-	return env.replace(script[0], script, os.Environ())
+	return env.replace(script[0], script, environ)
 }
 
 // settingsOfTarget takes the steps of withTarget, with the flags that Bazel has written beside this executable.

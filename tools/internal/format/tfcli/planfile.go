@@ -139,6 +139,9 @@ func (p PlanFile) IsFrom(s State) bool {
 	return p.Readable && p.stored.Lineage == s.Lineage && p.stored.Serial == s.Serial
 }
 
+// StoredState returns the state that the plan was made from, as its backend has it.
+func (p PlanFile) StoredState() State { return p.stored }
+
 // LacksHashes reports whether the plan's lock file has providers, and no hashes.
 func (p PlanFile) LacksHashes() bool {
 	return strings.Contains(p.Lock, "\nprovider ") && !strings.Contains(p.Lock, "hashes = ")

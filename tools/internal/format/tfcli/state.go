@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -34,6 +35,12 @@ type Outputs map[string]Output
 type Output struct {
 	Value     json.RawMessage
 	Sensitive bool
+}
+
+// Equals reports whether the output has a value, in whatever layout.
+func (o Output) Equals(value json.RawMessage) bool {
+	var own, other any
+	return json.Unmarshal(o.Value, &own) == nil && json.Unmarshal(value, &other) == nil && reflect.DeepEqual(own, other)
 }
 
 // ReadState reads a state file. A missing or invalid one is empty.

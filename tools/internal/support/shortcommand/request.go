@@ -36,6 +36,7 @@ const (
 const (
 	Lock       = "tflock"
 	WithMirror = "with_mirror"
+	Deploy     = "tfdeploy"
 )
 
 // Flag is the helper's first argument if a script has become it. The fields of a Request follow, in their order. A script may find the

@@ -40,9 +40,9 @@ func (c Command) busy(activity string) {
 
 func (c Command) idle() { c.Stderr.SetStatus(nil) }
 
-// holdSignals returns a context that the first signal cancels. Later ones are ignored until the process exits, since a
+// HoldSignals returns a context that the first signal cancels. Later ones are ignored until the process exits, since a
 // second interrupt makes terraform exit with its state locked.
-func (c Command) holdSignals(ctx context.Context) context.Context {
+func (c Command) HoldSignals(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, process.StopSignals()...)
@@ -101,14 +101,13 @@ func table(r *schedule.Rollout, screen *terminal.Screen) string {
 	return r.Summary().Table(screen.Width(), screen.Color)
 }
 
-// failure names the first failed roots, since a long table may have pushed them off the screen.
-func failure(result summary.Summary) error {
+// fewOf names the first of some roots for an error, since a long table may have pushed them off the screen.
+func fewOf(labels []string) string {
 	const most = 5
-	labels := result.Labels(summary.Failed)
 	if len(labels) > most {
-		labels = append(labels[:most], fmt.Sprintf("and %d more", len(labels)-most))
+		labels = append(labels[:most:most], fmt.Sprintf("and %d more", len(labels)-most))
 	}
-	return fmt.Errorf("some roots failed: %s", strings.Join(labels, " "))
+	return strings.Join(labels, " ")
 }
 
 func (c Command) report(r *schedule.Rollout) (err error) {

@@ -32,7 +32,7 @@ func (c Command) output(ctx context.Context, s *scope.Selection) error {
 		return err
 	}
 	c.busy("Reading the outputs")
-	ctx = c.holdSignals(ctx)
+	ctx = c.HoldSignals(ctx)
 	selected := slices.Concat(s.Layers...)
 	roots := parallel.Map(c.Jobs, selected, func(root summary.Result) rootOutputs { // failures are in the roots
 		return c.readOutputs(ctx, root.Label, launchers[root.Label])

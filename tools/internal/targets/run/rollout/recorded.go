@@ -17,6 +17,11 @@ type Recorded struct {
 	Commit  string                       // of the last apply, complete or not; empty if it is unknown
 	// Observe receives the two snapshots that the run compares.
 	Observe func(before, now deployment.Snapshot)
+
+	Pending []string          // the roots that may differ from what Commit describes
+	Outside map[string]string // the versions of the states that the roots read beyond their scope; only for plain directories
+	// ObserveOutside receives the versions that those states have now.
+	ObserveOutside func(map[string]string)
 }
 
 // over completes the record with what the code of the base says. The record wins, since it has what was applied.
@@ -24,6 +29,10 @@ func (r *Recorded) over(base deployment.Snapshot) deployment.Snapshot {
 	s := deployment.Snapshot{Addresses: map[string]stateaddr.Address{}, Modules: map[string]string{}}
 	maps.Copy(s.Addresses, base.Addresses)
 	maps.Copy(s.Modules, base.Modules)
+	for _, label := range r.Pending { // the base was never applied to it, so its state may not have come along
+		delete(s.Addresses, label)
+		delete(s.Modules, label)
+	}
 	for label, address := range r.Roots.Addresses {
 		if _, isInBase := s.Addresses[label]; address.Backend != "" || !isInBase {
 			s.Addresses[label] = address

@@ -3,7 +3,7 @@ package rollout
 import (
 	"context"
 	"errors"
-	"os"
+	"fmt"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -19,6 +19,11 @@ var (
 	ErrInterrupted = errors.New("interrupted")
 	ErrPending     = errors.New("changes are pending") // only with DetailedExitCode
 )
+
+var errBlocked = errors.New("some plans have failed a check. Correct the cause and plan again, or pass --override-check=NAME to this command")
+
+// FailedError ends a run in which some roots have failed. It has reported and saved the results of all.
+type FailedError struct{ error }
 
 // Unsaved is a state that a root's backend did not store.
 type Unsaved = schedule.Unsaved
@@ -37,8 +42,9 @@ type Command struct {
 	Flags     []tfcli.Flag // for terraform
 	Format    string       // of graph: mermaid or dot
 
-	OnUnsaved func(Unsaved) // nil outside `roots ci apply`
-	Lease     string        // see step.Request
+	OnUnsaved func(Unsaved)           // nil outside `roots ci apply`
+	OnApplied func(summary.Remainder) // likewise. It is called once all roots have stopped
+	Lease     string                  // see step.Request
 
 	Invocation *graph.Invocation // the `bazel run` of this command
 
@@ -58,6 +64,9 @@ func (c Command) Run(ctx context.Context) (err error) {
 			return err
 		}
 		c.Planned = &scope.Planned{Dir: c.From, Labels: saved.Labels(), Deleted: saved.Deleted}
+	}
+	if c.Recorded != nil {
+		c.Pending = c.Recorded.Pending
 	}
 	c.busy("Finding the roots")
 	defer c.idle()
@@ -100,16 +109,16 @@ func (c Command) Run(ctx context.Context) (err error) {
 		return err
 	}
 	r := c.newRollout(ctx, selected, states)
-	if r.Shared, err = os.MkdirTemp("", "tf-run-"); err != nil {
-		return err
-	}
-	defer os.RemoveAll(r.Shared)
-	if c.Verb != "plan" || c.Out != "" {
-		if r.ArchiveDir, err = os.MkdirTemp("", "tf-archives-"); err != nil {
+	if c.Recorded != nil {
+		if r.Unordered, err = selected.Unordered(c.Criteria, c.Tags); err != nil {
 			return err
 		}
-		defer os.RemoveAll(r.ArchiveDir)
 	}
+	remove, err := r.MakeDirs(c.Verb != "plan" || c.Out != "")
+	if err != nil {
+		return err
+	}
+	defer remove()
 	var outside surroundings
 	if r.Destroys {
 		if outside, err = c.survey(ctx, selected); err != nil {
@@ -119,21 +128,26 @@ func (c Command) Run(ctx context.Context) (err error) {
 	if r.Launchers, err = c.Bazel.BuildRoots(ctx, selected.Labels, slices.Concat(r.Unselected(), outside.dependents)); err != nil {
 		return err
 	}
-	ctx = c.holdSignals(ctx)
+	ctx = c.HoldSignals(ctx)
 	if err := outside.checkUnused(ctx, r); err != nil {
 		return err
 	}
 	return c.execute(ctx, r, states, saved, outside.unresolved)
 }
 
+// NewRollout returns one with the settings of the command, and without roots.
+func (c Command) NewRollout(advice schedule.Advice) *schedule.Rollout {
+	prompts := c.Verb != "plan" && !c.AutoApprove // and so must show the plans
+	return &schedule.Rollout{
+		Advice: advice, Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr, Quiet: c.Quiet && !prompts, Overrides: c.Overrides,
+		Flags: c.Flags, Diff: c.Diff, OnUnsaved: c.OnUnsaved, Lease: c.Lease, AllowRebuilt: c.AllowRebuilt,
+	}
+}
+
 func (c Command) newRollout(ctx context.Context, s *scope.Selection, states codeStates) *schedule.Rollout {
-	r := &schedule.Rollout{Deleted: s.Deleted, Upstream: s.Graph.Upstream(s.Labels), Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr}
-	r.Overrides = c.Overrides
-	r.Flags = c.Flags
-	r.Diff = c.Diff
-	r.OnUnsaved = c.OnUnsaved
-	r.Lease = c.Lease
-	r.AllowRebuilt = c.AllowRebuilt
+	r := c.NewRollout(schedule.ForTargets)
+	r.Deleted = s.Deleted
+	r.Upstream = s.Graph.Upstream(s.Labels)
 	r.Orphans = states.orphans
 	r.SharedStates = states.shared
 	r.CopiedStates = states.copied
@@ -152,8 +166,6 @@ func (c Command) newRollout(ctx context.Context, s *scope.Selection, states code
 	if r.Destroys = c.Verb == "destroy"; r.Destroys {
 		slices.Reverse(r.Roots)
 	}
-	prompts := c.Verb != "plan" && !c.AutoApprove // and so must show the plans
-	r.Quiet = c.Quiet && !prompts
 	if c.Out != "" || c.From != "" {
 		r.Revision = changed.Revision(ctx, c.Bazel.Workspace)
 	}
@@ -174,9 +186,21 @@ func (c Command) execute(ctx context.Context, r *schedule.Rollout, states codeSt
 	} else if err := c.restore(r, saved); err != nil {
 		return err
 	}
+	return c.Finish(ctx, r, cautions)
+}
+
+// Finish takes a rollout that has its plans. It applies them unless the command only plans, and reports the result.
+func (c Command) Finish(ctx context.Context, r *schedule.Rollout, cautions []string) error {
 	var incomplete error
 	if c.Verb != "plan" {
 		incomplete = r.Apply(ctx, c.approval(ctx, r, cautions))
+	}
+	if c.OnApplied != nil {
+		remainder := r.Remainder(ctx)
+		c.OnApplied(remainder)
+		if len(remainder.Unfinished) > 0 && !errors.Is(incomplete, schedule.ErrSharedState) {
+			incomplete = fmt.Errorf("%w. These are pending: %s", schedule.ErrIncomplete, fewOf(remainder.Unfinished))
+		}
 	}
 	for _, override := range r.UnusedOverrides() {
 		c.Say("warning: --override-check=%s names no check of these plans", override)
@@ -189,9 +213,9 @@ func (c Command) execute(ctx context.Context, r *schedule.Rollout, states codeSt
 		return ErrInterrupted
 	case errors.Is(incomplete, schedule.ErrSharedState):
 	case r.IsBlocked():
-		return errors.New("some plans have failed a check. Correct the cause and plan again, or pass --override-check=NAME to this command")
+		return FailedError{errBlocked}
 	case result.Has(summary.Failed):
-		return failure(result)
+		return FailedError{fmt.Errorf("some roots failed: %s", fewOf(result.Labels(summary.Failed)))}
 	case c.DetailedExitCode && result.Has(summary.Planned, summary.Waiting):
 		return ErrPending
 	}

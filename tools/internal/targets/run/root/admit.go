@@ -37,10 +37,23 @@ func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine
 	case line.Plans():
 		result, err = runUnplanned(ctx, s, line)
 	default:
-		result, err = runWriter(ctx, s, line)
+		if line, err = withPlannedValues(ctx, s, line); err == nil {
+			result, err = runWriter(ctx, s, line)
+		}
 	}
 	result.Checks = checks
 	return result, err
+}
+
+// withPlannedValues adds tfcli.VariablesToRepeat to the apply of a plan file. The user's own flags follow, so OpenTofu still refuses a
+// value that contradicts the plan.
+func withPlannedValues(ctx context.Context, s *session.Session, line tfcli.CommandLine) (tfcli.CommandLine, error) {
+	values, err := tfcli.VariablesToRepeat(s.Target.Tool, line.File(), func() ([]byte, error) { return s.Planner.ShowPlan(ctx, line.File()) })
+	if err != nil || len(values) == 0 {
+		return line, err
+	}
+	file := filepath.Join(s.Target.Scratch, "repeated.tfvars.json")
+	return line.WithDefaults(tfcli.Option("var-file", file)), fsutil.SaveJSON(file, values)
 }
 
 // admit has everything that must be checked or run before an apply, in order. It returns the command to run.

@@ -160,7 +160,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		now.Tool = saved.Tool
 	}
 	now.Plan = digest.File(saved.File)
-	now.Kept = written.SumsNow(s.Dir, saved.Kept)
+	now.Kept = written.SumsNow(s.Dir.Path(), saved.Kept)
 	if saved.Included == nil && now.Included != nil { // an earlier release has counted them as configuration
 		now.Configuration = configurationDigest(s, saved.Local, saved.Ephemeral)
 	}

@@ -413,7 +413,7 @@ func TestUnsavedState(t *testing.T) {
 	for _, p.Label = range []string{"//live:prod", "//live:dev"} {
 		p.want(1, "state push", "apply", "-auto-approve")
 	}
-	p.wantStates("live/errored.dev.tfstate", "live/errored.prod.tfstate", "live/errored.prod@2.tfstate", "live/errored.tfstate")
+	p.wantStates("live/errored.dev.tfstate", "live/errored.prod.tfstate", "live/errored.prod@2.tfstate")
 	p.Label = "//live:prod"
 	for _, want := range []string{"live/errored.prod.tfstate", "live/errored.prod@2.tfstate", ""} {
 		if got := p.step(step.Request{Action: step.Plan}); got.Unsaved != want || got.Changes != (want == "") {
@@ -434,7 +434,7 @@ func TestSavedPlanAfterUnsavedState(t *testing.T) {
 	if _, out, err := p.run("apply"); err == nil {
 		t.Errorf("the plan is applied again:\n%s", out)
 	}
-	p.wantStates("live/errored.prod.tfstate", "live/errored.tfstate")
+	p.wantStates("live/errored.prod.tfstate")
 }
 
 // A script must not go on in the workspace of the variable.

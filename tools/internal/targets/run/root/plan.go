@@ -145,5 +145,5 @@ func writtenSums(ctx context.Context, s *session.Session, made newPlan) (map[str
 		return nil, err
 	}
 	archives, kept, err := written.InPlan(text)
-	return written.Sums(s.Dir, append(archives, kept...)), err
+	return written.Sums(s.Dir.Path(), append(archives, kept...)), err
 }

@@ -12,7 +12,6 @@ import (
 	"rules_tf_mirror/tools/internal/targets/run/root/session"
 	"rules_tf_mirror/tools/internal/targets/run/root/statefile"
 	"rules_tf_mirror/tools/internal/targets/run/root/target"
-	"rules_tf_mirror/tools/internal/targets/run/root/unsaved"
 	"rules_tf_mirror/tools/internal/targets/run/root/upstream"
 )
 
@@ -116,5 +115,5 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	if err != nil {
 		return 0, err
 	}
-	return result.Code, unsaved.CopyForScripts(t, s.Dir, result.Unsaved)
+	return result.Code, nil
 }

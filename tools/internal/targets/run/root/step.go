@@ -3,15 +3,10 @@ package root
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
-
-	"github.com/gofrs/flock"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -29,39 +24,24 @@ const stepGrace = 30 * time.Second
 
 // serveStep answers a request of //tf:roots or of a downstream root.
 func serveStep(ctx context.Context, in target.Invocation, environ process.Env) error {
-	// The process must outlive every terraform that it starts, and remove the plan from its scratch directory.
-	ctx, stop := signal.NotifyContext(ctx, process.StopSignals()...)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // the caller may die
-	defer stop()
-	in.Foreground(true)
-	in.Foreground = func(bool) {}
-	var request step.Request
-	if err := json.NewDecoder(in.Stdin).Decode(&request); err != nil {
-		return fmt.Errorf("invalid request: %w", err)
-	}
-	if request.Lease != "" {
-		lease := flock.New(request.Lease)
-		if err := lease.RLock(); err != nil {
-			return err
+	return step.Serve(ctx, in.Stdin, in.Stdout, func(ctx context.Context, request step.Request) (*step.Response, error) {
+		in.Foreground(true)
+		in.Foreground = func(bool) {}
+		in.Stdout = in.Stderr
+		response, err := runStep(ctx, in, environ, request)
+		switch {
+		case err == nil:
+		case errors.Is(err, upstream.ErrWaiting):
+			response = step.Response{Waiting: err.Error()}
+		case response.Unsaved != "", response.Printed, response.NotStarted:
+			in.Say("%v", err)
+		case len(response.Explained) > 0:
+			return &step.Response{Failed: true, Explained: response.Explained}, err
+		default:
+			return nil, err
 		}
-		defer lease.Close()
-	}
-	responses := json.NewEncoder(in.Stdout)
-	in.Stdout = in.Stderr
-	response, err := runStep(ctx, in, environ, request)
-	switch {
-	case err == nil:
-	case errors.Is(err, upstream.ErrWaiting):
-		response = step.Response{Waiting: err.Error()}
-	case response.Unsaved != "", response.Printed, response.NotStarted:
-		in.Say("%v", err)
-	case len(response.Explained) > 0:
-		_ = responses.Encode(step.Response{Failed: true, Explained: response.Explained}) // at worst, the caller explains them again
-		return err
-	default:
-		return err
-	}
-	return responses.Encode(response)
+		return &response, nil
+	})
 }
 
 // stepLine returns the command line that a request stands for.

@@ -34,7 +34,7 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 	if err := checkEphemeral(s, request.Record); err != nil {
 		return failedStep(s, session.Result{}, err)
 	}
-	if err := cmp.Or(written.RestoreArchives(s.Dir, request.Archives), ctx.Err()); err != nil {
+	if err := cmp.Or(written.RestoreArchives(s.Dir.Path(), request.Archives), ctx.Err()); err != nil {
 		return notStarted, err
 	}
 	line := s.Line
@@ -54,7 +54,7 @@ func checkStep(ctx context.Context, s *session.Session, request step.Request, no
 		planned.State = s.Backend.AddressOfPlan(s.Plan.PlanFile)
 	}
 	now.Watched = request.Watched
-	now.Kept = written.SumsNow(s.Dir, planned.Kept)
+	now.Kept = written.SumsNow(s.Dir.Path(), planned.Kept)
 	if planned.StateVersion != "" {
 		state, err := s.Backend.State(ctx)
 		if err != nil {

@@ -79,7 +79,7 @@ func respond(ctx context.Context, s *session.Session, request step.Request, made
 	if err != nil {
 		return response, err
 	}
-	response.Record.Kept = written.Sums(s.Dir, kept)
-	response.Archives, err = written.SaveArchives(s.Dir, archives, request.ArchiveDir)
+	response.Record.Kept = written.Sums(s.Dir.Path(), kept)
+	response.Archives, err = written.SaveArchives(s.Dir.Path(), archives, request.ArchiveDir)
 	return response, err
 }

@@ -8,8 +8,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// mergeBase returns the commit at which HEAD has left a revision.
-func mergeBase(ctx context.Context, workspace, revision string) (commit string, err error) {
+// MergeBase returns the commit at which HEAD has left a revision.
+func MergeBase(ctx context.Context, workspace, revision string) (commit string, err error) {
 	runner, qualified := git.Runner{Dir: workspace}, git.Qualify(revision)
 	if _, err := runner.Line(ctx, "rev-parse", "--show-cdup"); err != nil {
 		return "", fmt.Errorf("--changed needs a git repository: %w", err)
@@ -23,7 +23,7 @@ func mergeBase(ctx context.Context, workspace, revision string) (commit string, 
 }
 
 // checkBranch fails for a revision that does not exist, if the repository has that branch under its other usual name. Without such
-// a branch the cause is more likely a shallow clone, which mergeBase explains.
+// a branch the cause is more likely a shallow clone, which MergeBase explains.
 func checkBranch(ctx context.Context, workspace, revision string) error {
 	runner := git.Runner{Dir: workspace}
 	exists := func(name string) bool {

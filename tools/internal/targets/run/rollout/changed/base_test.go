@@ -20,10 +20,10 @@ func TestTagCannotReplaceTheBase(t *testing.T) {
 	}
 	want, _ := runner.Line(t.Context(), "rev-parse", "HEAD~")
 	for _, remote := range []string{"origin/", "refs/remotes/origin/"} {
-		if got, err := mergeBase(t.Context(), runner.Dir, remote+"fetched"); err != nil || got != want {
+		if got, err := MergeBase(t.Context(), runner.Dir, remote+"fetched"); err != nil || got != want {
 			t.Errorf("%sfetched: got %s, %v; want the remote branch, %s", remote, got, err, want)
 		}
-		if _, err := mergeBase(t.Context(), runner.Dir, remote+"missing"); err == nil {
+		if _, err := MergeBase(t.Context(), runner.Dir, remote+"missing"); err == nil {
 			t.Errorf("%smissing: a tag was taken for the remote branch", remote)
 		}
 	}

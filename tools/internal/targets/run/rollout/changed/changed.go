@@ -41,7 +41,7 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 	o.Paths = true
 	o.Records = true
 	o.Install = config.InstallNothing
-	commit, err := mergeBase(ctx, o.Base, revision)
+	commit, err := MergeBase(ctx, o.Base, revision)
 	if err != nil {
 		return nil, cmp.Or(checkBranch(ctx, o.Base, revision), err)
 	}

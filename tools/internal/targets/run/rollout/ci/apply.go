@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/targets/run/rollout"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/detached"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
 const planAgain = "Run the whole pipeline again for the latest commit, and review the new plans"
@@ -42,7 +43,7 @@ func (j Job) Apply(ctx context.Context, cmd *exec.Cmd) error {
 	code, err := dir.Run(ctx, cmd, j.Stdout)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		j.Say("interrupted; terraform is saving its states in the background. To wait for that, run `ci stop`")
+		j.Say("interrupted; terraform is saving its states in the background. To wait for that, run: %s", j.Kind.command("stop"))
 		return rollout.ErrInterrupted
 	case err != nil:
 		return err
@@ -105,7 +106,7 @@ func (j Job) apply(ctx context.Context) error {
 		if err := store.Check(ctx, p.Version); err != nil { // that apply may have changed what this commit describes
 			return fmt.Errorf("%w. %s", err, planAgain)
 		}
-		j.announce("No root is affected, so there is nothing to apply.")
+		j.announce("No plan has changes, so there is nothing to apply.")
 		return nil
 	}
 	dir, err := j.sharedDir(ctx)
@@ -123,7 +124,13 @@ func (j Job) apply(ctx context.Context) error {
 			hasUntraced.Store(true)
 		}
 	}
-	err = j.runInTime(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()})
+	var left summary.Remainder
+	err = j.runInTime(ctx, Request{
+		Verb: "apply", Patterns: p.Patterns, Ignore: p.Ignore, From: p.dir, Lease: dir.Lease(),
+		OnUnsaved: keep, OnApplied: func(remainder summary.Remainder) { left = remainder },
+		Located: p.Started.Located(),
+	})
+	result := p.Completed.Leaving(p.Started, left)
 	errConfirm := fmt.Errorf("%w, because a state is only in this job's log", ErrUnfinished)
 	if !hasUntraced.Load() {
 		errConfirm = j.confirmSaved(context.WithoutCancel(ctx), store, started)
@@ -132,23 +139,33 @@ func (j Job) apply(ctx context.Context) error {
 		if errConfirm != nil {
 			j.Say("warning: %v", errConfirm)
 		}
+		if len(left.Unfinished) > 0 { // otherwise the cause is unknown, and all selected roots stay pending
+			j.recordIncomplete(context.WithoutCancel(ctx), store, started, result)
+		}
 		first := "Fix any error in the log. "
 		if hasUnsaved.Load() {
-			first = "First recover the unsaved state with `" + recoverCommand + "`. " + first
+			first = "First recover the unsaved state with `" + j.Kind.command("recover") + "`. " + first
 		}
 		j.announce("The apply is incomplete. " + first + planAgain + ".")
 		return err
 	}
-	errRecord := j.recordComplete(context.WithoutCancel(ctx), store, started, p.Completed)
+	errRecord := j.recordComplete(context.WithoutCancel(ctx), store, started, result)
 	return errors.Join(errRecord, j.checkNoneLeft(), errConfirm) // a job that stops later plans must not succeed
 }
 
 func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.LastApply) error {
 	if _, err := store.Swap(ctx, started, completed, "Applied "+completed.Commit); err != nil {
-		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
+		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans their roots again: %w", err)
 	}
 	j.announce(fmt.Sprintf("The plans of commit %s are applied.", completed.Commit))
 	return nil
+}
+
+// recordIncomplete only warns of a failure, because the record of the start lists more roots as pending, and so is still true.
+func (j Job) recordIncomplete(ctx context.Context, store record.Store, started record.Version, result record.LastApply) {
+	if _, err := store.Swap(ctx, started, result, "Partly applied "+result.Commit); err != nil {
+		j.Say("warning: the next run also plans the roots that were applied, because that is not recorded: %v", err)
+	}
 }
 
 // runInTime interrupts the roots while they can still save their states.
@@ -176,7 +193,7 @@ func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.
 	if err := j.checkCommit(ctx, store.Remote, p.ticket); err != nil {
 		return v, err
 	}
-	if err := checkSaved(ctx, store.Remote); err != nil {
+	if err := j.checkSaved(ctx, store.Remote); err != nil {
 		return v, err
 	}
 	v, err = store.Swap(ctx, p.Version, p.Started, "Start to apply "+p.Started.Commit)

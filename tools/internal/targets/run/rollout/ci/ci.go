@@ -1,5 +1,6 @@
 // Package ci has the steps of a deployment pipeline. Preview shows the plans of a pull request. Plan plans what has changed since the
-// last complete apply, and encrypts the plans. Apply applies them in another job, once a person has approved them.
+// last apply and what that has left pending, and encrypts the plans. Apply applies them in another job, once a person has approved them.
+// The roots are root targets or plain directories, which only Job.Roots and Job.Kind tell apart.
 package ci
 
 import (
@@ -10,12 +11,15 @@ import (
 	"strings"
 	"time"
 
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/targets/run/rollout"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
 // KeyVariable has the passphrase for plans and unsaved states.
@@ -25,16 +29,44 @@ const KeyVariable = "PLAN_KEY"
 const minKeyLength = 32
 
 // ErrNoKey says that a step needs the key.
-var ErrNoKey = fmt.Errorf("%s is empty or not set. It encrypts plans and unsaved states; see docs/targets/deploying.md", KeyVariable)
+var ErrNoKey = fmt.Errorf("%s is empty or not set. It encrypts plans and unsaved states; see docs/integrations/deploying.md", KeyVariable)
 
-// Request is a run of //tf:roots.
+// Kind says what a pipeline deploys.
+type Kind int
+
+// The kinds.
+const (
+	Targets     Kind = iota // tf_root_module, by label
+	Directories             // root modules and Terragrunt units, by their path
+)
+
+// command returns what a user types for a step.
+func (k Kind) command(step string) string {
+	if k == Directories {
+		return shortcommand.Deploy + " " + step
+	}
+	return "bazel run @rules_tf_mirror//tf:roots -- ci " + step
+}
+
+// kindOf returns the kind of pipeline that has a root of this name.
+func kindOf(label string) Kind {
+	if strings.HasPrefix(label, "//") {
+		return Targets
+	}
+	return Directories
+}
+
+// Request is a run over the roots.
 type Request struct {
 	Verb      string // plan, or apply without a prompt
 	Patterns  []string
-	Changed   string
+	Ignore    []string // as in Selection
+	Changed   string   // a revision. Without Recorded, its merge base with HEAD is meant
 	Out, From string
-	Recorded  *rollout.Recorded
+	Recorded  *rollout.Recorded            // only for Plan
+	Located   map[string]stateaddr.Address // as in Recorded, and also for Apply
 	OnUnsaved func(rollout.Unsaved)
+	OnApplied func(summary.Remainder)
 	Lease     string
 }
 
@@ -43,6 +75,7 @@ type Job struct {
 	Workspace   string // absolute
 	Artifacts   string // the directory of the encrypted files, which the pipeline uploads and downloads
 	Name        string // of the record and the comment
+	Kind        Kind
 	Environment string // whose reviewers approve
 	Key         string
 	Service     forge.Service

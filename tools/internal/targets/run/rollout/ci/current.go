@@ -19,7 +19,7 @@ var (
 )
 
 const approveLatest = "Review and approve the plans of the latest commit. If that commit has no run, start one; see " +
-	"docs/targets/deploying.md#when-the-branch-moves-before-the-approval"
+	"docs/integrations/deploying.md#when-the-branch-moves-before-the-approval"
 
 // checkPipeline keeps the approval of one environment from applying the plans of another.
 func (j Job) checkPipeline(t ticket) error {

@@ -1,10 +1,12 @@
 package ci
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,12 +23,14 @@ import (
 // Selection says which roots a pipeline deploys, and where their plans go.
 type Selection struct {
 	Patterns, Tags []string
+	Ignore         []string // patterns of files, as for tflock --ignore
+	Settings       []string // what else of the job decides which states it deploys, and with which values
 	Out            string
 	All            bool // also those that no commit has affected
 }
 
 func (s Selection) scope() string {
-	words := slices.Clone(s.Patterns)
+	words := slices.Concat(s.Settings, s.Patterns)
 	if len(s.Tags) > 0 {
 		words = append(words, "--tags="+strings.Join(s.Tags, ","))
 	}
@@ -43,7 +47,7 @@ func (s Selection) markdown() string {
 
 // Preview plans the roots that have changed since a revision, and shows the summary on the job's page and on the pull request.
 func (j Job) Preview(ctx context.Context, s Selection, base string) error {
-	err := j.Roots(ctx, Request{Verb: "plan", Patterns: s.Patterns, Changed: base, Out: s.Out})
+	err := j.Roots(ctx, Request{Verb: "plan", Patterns: s.Patterns, Ignore: s.Ignore, Changed: base, Out: s.Out})
 	j.summarize(s.markdown())
 	if err := j.Service.Comment(ctx, j.Name, s.markdown()); err != nil { // the token of a fork's pull request cannot write
 		j.Say("warning: the comment on the pull request is not updated: %v", err)
@@ -51,7 +55,8 @@ func (j Job) Preview(ctx context.Context, s Selection, base string) error {
 	return err
 }
 
-// Plan plans what may differ from the record, encrypts the plans for Apply, and says how to approve them.
+// Plan plans what may differ from the record, encrypts the plans for Apply, and says how to approve them. It also does so if some plans
+// fail, and then returns their error.
 func (j Job) Plan(ctx context.Context, s Selection) error { return j.show(j.plan(ctx, s)) }
 
 func (j Job) plan(ctx context.Context, s Selection) error {
@@ -70,47 +75,79 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	if err != nil {
 		return err
 	}
-	if err := checkSaved(ctx, j.origin()); err != nil {
+	if err := j.checkKind(last); err != nil {
+		return err
+	}
+	if err := j.checkSaved(ctx, j.origin()); err != nil {
 		return err
 	}
 	if err := checkFinished(ctx, store); err != nil {
 		return err
 	}
-	planning, err := j.planSince(ctx, last, s)
-	if err != nil {
-		return err
+	planning, errPlans := j.planSince(ctx, last, s)
+	if _, areSaved := errors.AsType[rollout.FailedError](errPlans); errPlans != nil && !areSaved {
+		return errPlans
 	}
-	base := ""
-	if last.Complete {
-		base = last.Commit
-	}
-	id, err := j.seal(s.Out, ticket{
-		Name: j.Name, Environment: j.Environment, Base: base, Patterns: s.Patterns, Roots: len(planning.Summary.Roots),
+	t := ticket{
+		Name: j.Name, Environment: j.Environment, Patterns: s.Patterns, Ignore: s.Ignore,
 		Version: version, Started: last.Started(planning), Completed: last.Completed(planning),
-	})
-	if err != nil {
-		return err
 	}
-	if len(planning.Summary.Roots) == 0 {
+	if last.IsBase() {
+		t.Base = last.Commit
+	}
+	if slices.ContainsFunc(planning.Summary.Roots, needsApply) {
+		t.Roots = len(planning.Summary.Roots)
+	}
+	id, err := j.seal(s.Out, t)
+	switch {
+	case err != nil:
+		return errors.Join(errPlans, err)
+	case len(planning.Summary.Roots) == 0:
 		j.announce("No root is affected, so there is nothing to approve. For a change that no commit shows, such as a secret, pass `--all`.")
 		return nil
+	case t.Roots == 0:
+		j.announce("No plan has changes, so there is nothing to approve.")
+		return nil
+	case errPlans != nil:
+		j.announce("**Some plans have failed.** You can approve the others. The failed roots and their dependents then stay pending. " +
+			"The approved job also initializes their backends, which a new state on gcs or azurerm needs before it can be planned.")
 	}
 	instructions, err := j.Service.RequestApproval(ctx, id)
-	if err != nil {
-		return err
+	if err == nil {
+		j.announce(instructions)
 	}
-	j.announce(instructions)
+	return errors.Join(errPlans, err)
+}
+
+// needsApply reports whether the apply job has anything to do for a root.
+func needsApply(r summary.Result) bool {
+	return r.Encrypts || r.Status != summary.Unchanged && r.Status != summary.Excluded
+}
+
+// ErrOtherKind says that a record is that of root targets and the pipeline deploys directories, or the reverse.
+var ErrOtherKind = errors.New("the record belongs to another kind of pipeline")
+
+// checkKind keeps two pipelines with one name from taking each other's roots for deleted.
+func (j Job) checkKind(last record.LastApply) error {
+	for _, label := range slices.Sorted(maps.Keys(last.Roots)) {
+		if kind := kindOf(label); kind != j.Kind {
+			return fmt.Errorf("%w: --name=%s lists %s, which `%s` deploys. Give this pipeline another --name",
+				ErrOtherKind, j.Name, label, kind.command("apply"))
+		}
+	}
 	return nil
 }
 
+// planSince also returns the results if its error is a rollout.FailedError.
 func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) (p record.Planning, err error) {
 	p.Scope = s.scope()
 	if p.Commit, err = j.head(ctx); err != nil {
 		return p, err
 	}
-	request := Request{Verb: "plan", Patterns: s.Patterns, Out: s.Out, Recorded: &rollout.Recorded{
-		Roots: last.Snapshot(), Located: last.Located(), Commit: last.Commit,
-		Observe: func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
+	request := Request{Verb: "plan", Patterns: s.Patterns, Ignore: s.Ignore, Out: s.Out, Located: last.Located(), Recorded: &rollout.Recorded{
+		Roots: last.Snapshot(), Located: last.Located(), Commit: last.Commit, Pending: last.Pending, Outside: last.Outside,
+		ObserveOutside: func(versions map[string]string) { p.Outside = versions },
+		Observe:        func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
 	}}
 	if reason := j.reasonToPlanAll(ctx, last, s); reason == "" {
 		request.Changed = last.Commit
@@ -119,14 +156,13 @@ func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) 
 	}
 	err = j.Roots(ctx, request)
 	j.summarize(s.markdown())
-	if err != nil {
+	if _, areSaved := errors.AsType[rollout.FailedError](err); err != nil && !areSaved {
 		return p, err
 	}
-	err = fsutil.ReadJSON(filepath.Join(s.Out, summary.JSONFile), &p.Summary)
-	return p, err
+	return p, cmp.Or(fsutil.ReadJSON(filepath.Join(s.Out, summary.JSONFile), &p.Summary), err)
 }
 
-// reasonToPlanAll is empty if the roots that have not changed since the recorded commit are known to be applied.
+// reasonToPlanAll is empty if the roots that are not pending, and have not changed since the recorded commit, are known to be applied.
 func (j Job) reasonToPlanAll(ctx context.Context, last record.LastApply, s Selection) string {
 	switch {
 	case last.Commit == "" && len(last.Roots) == 0:
@@ -138,10 +174,10 @@ func (j Job) reasonToPlanAll(ctx context.Context, last record.LastApply, s Selec
 		return fmt.Sprintf("this checkout's history lacks the commit of the last apply, %s. **These plans may undo later changes**", last.Commit)
 	}
 	switch {
-	case !last.Complete: // a comparison would miss a change that was applied and then reverted
+	case !last.IsBase(): // a comparison would miss a change that was applied and then reverted
 		return "the last apply is not known to be complete"
 	case last.Scope != s.scope():
-		return "the last apply had other patterns or tags"
+		return "the last apply had other patterns, tags or settings"
 	case s.All:
 		return "this run has --all"
 	}

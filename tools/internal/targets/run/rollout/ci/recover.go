@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shell"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/sealed"
 	"rules_tf_mirror/tools/internal/targets/run/root/unsaved"
@@ -93,13 +95,7 @@ const refusedPush = "if `state push` finds a newer state in the backend, do not 
 func (j Job) printCommands(names, refs []string) {
 	var commands []string
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		label := unsaved.Label(name)
-		if label == "" {
-			fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace ROOT:")
-			label = "ROOT"
-		}
-		file := filepath.Join(j.Workspace, name)
-		commands = append(commands, fmt.Sprintf("bazel run %s -- state push %s && rm %[2]s", shellWord(label), shellWord(file)))
+		commands = append(commands, j.pushCommand(name)+" && rm "+shellWord(filepath.Join(j.Workspace, name)))
 	}
 	if len(refs) > 0 {
 		commands = append(commands, deletion(refs...))
@@ -108,6 +104,33 @@ func (j Job) printCommands(names, refs []string) {
 		j.Say(refusedPush)
 		fmt.Fprintln(j.Stdout, strings.Join(commands, " &&\n"))
 	}
+}
+
+// pushCommand returns the command that writes a recovered file to its backend. The refs are shared, so it may be another pipeline's.
+func (j Job) pushCommand(name string) string {
+	push := "state push " + shellWord(filepath.Join(j.Workspace, name))
+	if label := unsaved.Label(name); label != "" {
+		return "bazel run " + shellWord(label) + " -- " + push
+	}
+	owner, isNamed := unsaved.DirectoryOf(name)
+	switch {
+	case !isNamed && j.Kind == Targets:
+		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace ROOT:")
+		return "bazel run ROOT -- " + push
+	case !isNamed:
+		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace DIRECTORY and PROGRAM, and set TF_WORKSPACE as the job does:")
+		return "(cd DIRECTORY && PROGRAM init && PROGRAM " + push + ")"
+	}
+	program := shellWord(filepath.Join(j.Workspace, shortcommand.Dir, owner.Program))
+	var steps []string
+	if stack, _, isGenerated := strings.Cut("/"+owner.Dir, "/.terragrunt-stack/"); isGenerated {
+		steps = append(steps, "cd "+shellWord(filepath.Join(j.Workspace, stack)), program+" stack generate")
+	}
+	if owner.Workspace != tfcli.DefaultWorkspace {
+		steps = append(steps, "export TF_WORKSPACE="+shellWord(owner.Workspace))
+	}
+	steps = append(steps, "cd "+shellWord(filepath.Join(j.Workspace, owner.Dir)), program+" init", program+" "+push)
+	return "(" + strings.Join(steps, " && ") + ")"
 }
 
 func deletion(refs ...string) string {

@@ -22,9 +22,10 @@ const (
 type ticket struct {
 	Name        string   `json:"name"`
 	Environment string   `json:"environment,omitempty"`
-	Base        string   `json:"base,omitempty"` // the last commit that was completely applied
+	Base        string   `json:"base,omitempty"` // the commit of the last apply, if the plans were compared with it
 	Patterns    []string `json:"patterns,omitempty"`
-	Roots       int      `json:"roots"`
+	Ignore      []string `json:"ignore,omitempty"`
+	Roots       int      `json:"roots"` // zero if there is nothing to apply
 
 	Version   record.Version   `json:"version"` // of the record when the plans were made
 	Started   record.LastApply `json:"started"`
@@ -57,14 +58,14 @@ func (j Job) seal(dir string, t ticket) (string, error) {
 func (j Job) unseal() (p plans, err error) {
 	archive, err := os.ReadFile(j.artifact(plansFile))
 	if err != nil {
-		return p, fmt.Errorf("%w. Download the artifact of the job that ran `ci plan`", err)
+		return p, fmt.Errorf("%w. Download the artifact of the job that ran `%s`", err, j.Kind.command("plan"))
 	}
 	p.id = idOf(archive)
 	if p.dir, err = sealed.Extract(bytes.NewReader(archive), j.Key); err != nil {
 		return p, fmt.Errorf("cannot decrypt %s with %s: %w", plansFile, KeyVariable, err)
 	}
 	if !fsutil.LoadJSON(filepath.Join(p.dir, ticketFile), &p.ticket) {
-		return p, errors.Join(fmt.Errorf("%s was not written by `ci plan`. %s", plansFile, planAgain), os.RemoveAll(p.dir))
+		return p, errors.Join(fmt.Errorf("%s was not written by the step plan. %s", plansFile, planAgain), os.RemoveAll(p.dir))
 	}
 	return p, nil
 }

@@ -2,6 +2,7 @@ package ci
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,25 +19,23 @@ import (
 	"rules_tf_mirror/tools/internal/targets/run/root/unsaved"
 )
 
-const recoverCommand = "bazel run @rules_tf_mirror//tf:roots -- ci recover"
-
 // ErrUnsaved says that the repository holds a state that its backend lacks.
 var ErrUnsaved = errors.New("a backend has rejected a state")
 
 // checkSaved stops a run while a state is unsaved, since a plan would create its resources again.
-func checkSaved(ctx context.Context, remote record.Remote) error {
+func (j Job) checkSaved(ctx context.Context, remote record.Remote) error {
 	refs, err := remote.UnsavedRefs(ctx)
 	if err != nil || len(refs) == 0 {
 		return err
 	}
 	return fmt.Errorf("%w, which is kept in %s. Set %s in your checkout, and run:\n%s",
-		ErrUnsaved, strings.Join(refs, " and "), KeyVariable, recoverCommand)
+		ErrUnsaved, strings.Join(refs, " and "), KeyVariable, j.Kind.command("recover"))
 }
 
 // ErrUnfinished says that an apply has not confirmed that its states are safe.
 var ErrUnfinished = errors.New("the last apply has not confirmed that its states are saved")
 
-const killedJobSteps = "docs/targets/recovering.md#if-the-job-was-killed"
+const killedJobSteps = "docs/integrations/recovering.md#if-the-job-was-killed"
 
 // checkFinished stops a run after a job that was killed, or could not push an unsaved state.
 func checkFinished(ctx context.Context, store record.Store) error {
@@ -66,7 +65,7 @@ func (j Job) checkNoneLeft() error {
 		return nil
 	}
 	return fmt.Errorf("%w: the checkout has %s. Set %s in your checkout, and run:\n%s",
-		ErrUnsaved, strings.Join(names, " and "), KeyVariable, recoverCommand)
+		ErrUnsaved, strings.Join(names, " and "), KeyVariable, j.Kind.command("recover"))
 }
 
 // keepAtOnce pushes a state while other roots are still running, since the job may not live to see their end. It reports whether
@@ -79,7 +78,7 @@ func (j Job) keepAtOnce(ctx context.Context, dir detached.Dir, started record.Ve
 		}
 		return false // after a failure, keepUnsaved tries again and reports the cause
 	}
-	if state.Printed != nil && j.pushState(ctx, unsaved.Name(state.Label), string(state.Printed)) == nil {
+	if state.Printed != nil && j.pushState(ctx, cmp.Or(state.Name, unsaved.Name(state.Label)), string(state.Printed)) == nil {
 		return false
 	}
 	j.announce("**A state is only in this job's log.** Save its JSON in a file, and write that to the backend with `state push`.")
@@ -102,7 +101,7 @@ func (j Job) pushArchive(ctx context.Context, archive []byte) error {
 	ref, err := j.Service.Writable(j.origin()).KeepUnsaved(ctx, archive)
 	if err == nil {
 		j.announce(fmt.Sprintf("**A backend has rejected a state.** It is kept in `%s`, and nothing is planned until it is recovered. "+
-			"Set `%s` in your checkout, and run:\n\n    %s", ref, KeyVariable, recoverCommand))
+			"Set `%s` in your checkout, and run:\n\n    %s", ref, KeyVariable, j.Kind.command("recover")))
 	}
 	return err
 }
@@ -135,7 +134,7 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 		return fmt.Errorf("the states in %s exist only on this runner: %w", strings.Join(names, ", "), errors.Join(errRef, errArtifact))
 	case errRef != nil:
 		return fmt.Errorf("%w, and no ref keeps it: %w\nDo not re-run this job, since that deletes its artifacts. "+
-			"Download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, recoverCommand)
+			"Download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, j.Kind.command("recover"))
 	}
 	return nil
 }

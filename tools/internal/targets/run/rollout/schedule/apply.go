@@ -47,11 +47,14 @@ func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
 		r.applyRound(ctx, approval)
 		r.markProvisional()
 	}
-	if slices.ContainsFunc(r.Roots, func(root *Root) bool { return !root.settled }) {
+	if slices.ContainsFunc(r.Roots, (*Root).isUnfinished) {
 		return ErrIncomplete
 	}
 	return nil
 }
+
+// isUnfinished reports whether a root is neither as its code describes it, nor excluded by the team.
+func (root *Root) isUnfinished() bool { return !root.settled && root.Status != summary.Excluded }
 
 func (root *Root) isAbandoned() bool {
 	isStopped := root.Status == summary.Failed || root.Status == summary.Skipped || root.Status == summary.Interrupted
@@ -60,18 +63,19 @@ func (root *Root) isAbandoned() bool {
 
 // applyRound takes each root as far as it can go without another confirmation.
 func (r *Rollout) applyRound(ctx context.Context, approval Approval) {
-	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return root.settled || root.isAbandoned() })
+	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return !root.isUnfinished() || root.isAbandoned() })
 	if len(open) > 0 && len(open) < len(r.Roots) && !r.Quiet { // which explains why the count starts again
 		fmt.Fprintf(r.Log, "Continuing with %d of %d roots\n", len(open), len(r.Roots))
 	}
 	round := r.startRound(open)
 	defer round.stop()
+	round.trials = r.trialsOfProduction()
 	slots := make(chan struct{}, r.Jobs)
 	var group sync.WaitGroup
 	for _, root := range open {
 		group.Go(func() {
 			var log string
-			if round.awaitPredecessors(root) {
+			if round.awaitPredecessors(root) && round.awaitTrials(root) {
 				slots <- struct{}{}
 				round.start(root)
 				log = round.advance(ctx, root, approval)
@@ -88,6 +92,9 @@ func (r *round) awaitPredecessors(root *Root) bool {
 	var unsettled *Root
 	for _, other := range r.predecessors(root) {
 		r.await(other)
+		if other.Status == summary.Excluded || other.isHeld { // its state stays as this root's plan has read it
+			continue
+		}
 		if other.isAbandoned() {
 			if root.Status != summary.Failed {
 				root.set(summary.Skipped, "needs "+other.Label)
@@ -152,6 +159,7 @@ func (root *Root) isOvertaken(log string) bool {
 // execute applies an approved plan, or confirms an empty one that need not be applied, unless it is stale.
 func (r *round) execute(ctx context.Context, root *Root) (log string, stale savedplan.Change) {
 	request := step.Request{Action: step.Apply, Record: root.plan.Record, Plan: root.plan.Plan, Archives: root.plan.Archives}
+	request.Shown = root.plan.JSON
 	switch {
 	case root.Status == summary.Unchanged && (!root.Encrypts || len(root.plan.Plan) == 0):
 		request = step.Request{Action: step.Check, Record: root.plan.Record}
@@ -182,7 +190,7 @@ func (r *round) execute(ctx context.Context, root *Root) (log string, stale save
 
 func (r *round) settle(root *Root, action step.Action, log string) {
 	root.settled = true
-	root.Note = root.encryptionNote()
+	root.Note = r.encryptionNote(root)
 	if action == step.PlanAndApply { // it has made its own plan
 		root.readText(log)
 		root.Diff = ""
@@ -208,6 +216,10 @@ func (r *round) planAgain(ctx context.Context, root *Root, note string) (log str
 	switch {
 	case root.Status != summary.Planned && root.Status != summary.Unchanged:
 		root.plan.Record.Flags = old.Record.Flags
+	case old.Record.State.Differs(root.State): // even an equal plan would be for other resources
+		root.discardPlan()
+		root.set(summary.Failed, fmt.Sprintf("it was planned for another state, %s; nothing was applied", old.Record.State))
+		return ""
 	case root.Status == summary.Unchanged && (wasEmpty || len(lost) == 0):
 		root.settled = !root.Encrypts
 		root.approved = root.Encrypts && r.hasApproval // there is nothing to review

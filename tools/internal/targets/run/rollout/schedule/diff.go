@@ -3,10 +3,13 @@ package schedule
 import (
 	"bytes"
 	"context"
+	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/planview"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/xslices"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -37,6 +40,28 @@ func (r *round) addDiff(ctx context.Context, root *Root) {
 			}
 		}
 	}
+	if len(r.Unordered[root.Label]) > 0 {
+		sensitive = append(sensitive, addUnread(secrets, root, readings)...)
+	}
 	secrets.AddPrevious(root.plan.Plan, sensitive) // also if the root no longer reads any state
 	root.Diff = secrets.Mask(planview.Extract(log))
+}
+
+// addUnread is for a root that may read other states than those of readings. Nothing says which of their outputs are sensitive, so all
+// count as such. It returns their names. Without terraform_remote_state, Terragrunt has passed them as variables.
+func addUnread(secrets *planview.Secrets, root *Root, readings map[string]step.Reading) (names []string) {
+	sources := tfcli.RemoteOutputs(root.plan.JSON)
+	if len(sources) == 0 {
+		sources = append(sources, tfcli.PlannedVariables(root.plan.JSON))
+	}
+	for _, values := range sources {
+		for name, value := range values {
+			isPublic := func(r step.Reading) bool { return !r.Outputs[name].Sensitive && r.Outputs[name].Equals(value) }
+			if !xslices.Any(maps.Values(readings), isPublic) {
+				secrets.AddJSON(value)
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }

@@ -50,7 +50,7 @@ func (r *Rollout) CheckDistinct() error {
 		}
 	}
 	if len(lines) > 0 {
-		lines = append(lines, stateaddr.SharedAdvice)
+		lines = append(lines, r.Advice.Shared)
 	}
 	for _, copied := range r.CopiedStates {
 		if r.failCopies(copied) {

@@ -25,7 +25,7 @@ func (r *Rollout) Plan(ctx context.Context) {
 			round.start(root)
 			log := round.plan(ctx, root)
 			if root.Status == summary.Failed && !r.Destroys {
-				round.findAwaited(ctx, root, log)
+				round.findAwaited(ctx, root, r.Upstream.Transitive(root.Label), log)
 			}
 			if root.Status == summary.Failed && len(root.After) > 0 && !r.Destroys {
 				root.retry = afterUpstream
@@ -39,6 +39,9 @@ func (r *Rollout) Plan(ctx context.Context) {
 		})
 	}
 	group.Wait()
+	for _, root := range r.Roots {
+		round.findUnorderedAwaited(ctx, root)
+	}
 	r.markProvisional()
 }
 
@@ -59,10 +62,13 @@ func (r *round) awaitUpstreamPlans(root *Root) {
 func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	request := step.Request{Action: step.Plan, JSON: r.KeepJSON, ArchiveDir: r.ArchiveDir, Variables: tfcli.PlannedVariables(root.plan.JSON)}
 	request.Left = root.leftStates()
+	request.Record = root.plan.Record
 	if r.keepsPlans() { // before planning, so that a change during it counts
 		request.Earlier = r.versions(ctx, r.Upstream.Transitive(root.Label))
 	}
-	request.Known = r.states.read(ctx, r.Upstream[root.Label])
+	if r.keepsPlans() || !r.ReadsOwnInputs {
+		request.Known = r.states.read(ctx, r.Upstream[root.Label])
+	}
 	request.Diff = r.Diff
 	root.discardPlan()
 	var ok bool
@@ -83,6 +89,9 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	if refusal := r.checkUnread(root); refusal != "" {
 		return refusal
 	}
+	if refusal := r.review(root); refusal != "" {
+		return refusal
+	}
 	if r.Diff && root.plan.Changes {
 		r.addDiff(ctx, root)
 	}
@@ -90,6 +99,19 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 		return ""
 	}
 	return root.log
+}
+
+// review fails a root whose new plan Rollout.Review refuses, and returns the reason.
+func (r *Rollout) review(root *Root) (refusal string) {
+	if r.Review == nil {
+		return ""
+	}
+	if refusal = r.Review(&root.Result); refusal != "" {
+		root.discardPlan()
+		root.plan.Record = root.failedRecord()
+		root.set(summary.Failed, refusal)
+	}
+	return refusal
 }
 
 func (root *Root) failedRecord() savedplan.Description {
@@ -131,9 +153,9 @@ func (r *Rollout) markProvisional() {
 		if i := slices.IndexFunc(upstream, func(label string) bool { return slices.Contains(changing, label) }); i >= 0 {
 			root.Provisional = true
 			root.Note = cmp.Or(root.Note, summary.ProvisionalNote+"outputs of "+upstream[i]+" will change")
-		} else if len(upstream) == 0 && root.readsRemoteState() &&
+		} else if len(upstream) == 0 && r.Advice.Order != "" && root.readsRemoteState() &&
 			slices.ContainsFunc(changing, func(label string) bool { return label != root.Label }) {
-			root.Note = cmp.Or(root.Note, "unordered: it uses terraform_remote_state; add the roots that it reads to its after attribute")
+			root.Note = cmp.Or(root.Note, "unordered: it uses terraform_remote_state; "+r.Advice.Order)
 		}
 	}
 }
@@ -157,7 +179,7 @@ func (r *Rollout) summarize(root *Root) (err error) {
 		root.Status = summary.Unchanged
 		root.Counts = &tfcli.Counts{}
 		root.Encrypts = record.Encrypts && !root.isHosted()
-		root.Note = cmp.Or(root.Note, root.encryptionNote())
+		root.Note = cmp.Or(root.Note, r.encryptionNote(root))
 	case len(root.plan.Plan) == 0:
 		root.set(summary.Planned, r.speculativeNote(root))
 		root.readText(root.log)
@@ -167,6 +189,9 @@ func (r *Rollout) summarize(root *Root) (err error) {
 		}
 		root.Status = summary.Planned
 		root.Counts = tfcli.Count(root.Changes)
+	}
+	if record.HasMocks {
+		root.Note = "planned with mock outputs, so this plan is not applied"
 	}
 	if root.plan.Changes {
 		root.Extent = root.plan.Extent(root.Changes)
@@ -178,9 +203,9 @@ func (r *Rollout) summarize(root *Root) (err error) {
 }
 
 // encryptionNote is for an empty plan that would encrypt the state with a new key, if its backend had saved it.
-func (root *Root) encryptionNote() string {
+func (r *Rollout) encryptionNote(root *Root) string {
 	if root.plan.Record.OnlyEncrypts() && root.isHosted() {
-		return "its state keeps its key; to change that: bazel run " + root.Label + " -- apply"
+		return "its state keeps its key; to change that: " + r.Advice.Command(root.Label, "apply")
 	}
 	return ""
 }
@@ -198,7 +223,7 @@ func (root *Root) readText(log string) {
 
 func (r *Rollout) speculativeNote(root *Root) string {
 	if r.Destroys {
-		return "speculative plan; to apply: bazel run " + root.Label + " -- destroy"
+		return "speculative plan; to apply: " + r.Advice.Command(root.Label, "destroy")
 	}
-	return "speculative plan; to apply: bazel run " + root.Label + " -- apply"
+	return "speculative plan; to apply: " + r.Advice.Command(root.Label, "apply")
 }

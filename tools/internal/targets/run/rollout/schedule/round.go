@@ -6,11 +6,12 @@ type round struct {
 	states   *stateCache
 	finished map[*Root]chan struct{}
 	display  *display
+	trials   []trial // of a round that applies
 }
 
 func (r *Rollout) startRound(roots []*Root) *round {
 	next := &round{
-		Rollout: r, states: &stateCache{launchers: r.Launchers}, finished: map[*Root]chan struct{}{},
+		Rollout: r, states: r.newStateCache(), finished: map[*Root]chan struct{}{},
 		display: newDisplay(r.Log, len(roots), r.Quiet),
 	}
 	for _, root := range roots {

@@ -10,7 +10,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/terminal"
-	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
@@ -23,7 +22,8 @@ import (
 // Root is a selected root module and its result.
 type Root struct {
 	summary.Result
-	Left []inventory.Left // the states that it may continue
+	Left  []inventory.Left // the states that it may continue
+	Stage Stage
 
 	plan     step.Response
 	log      string                // of planning
@@ -32,6 +32,7 @@ type Root struct {
 	approved bool                  // this very plan
 	settled  bool                  // applied, or unchanged with the final upstream states
 	retry    retry                 // of a plan that has failed
+	isHeld   bool                  // it is in production, and a root before that stage has failed
 
 	isStreamed bool   // the log of its last step is on the screen
 	reminder   string // the end of the log of a failure that has scrolled out of view
@@ -51,13 +52,16 @@ type Rollout struct {
 	Roots        []*Root  // each after those that it depends on
 	Deleted      []string // labels of roots that no longer exist
 	Upstream     graph.Upstream
-	Launchers    map[string]string // of Targets, by label
-	ArchiveDir   string            // a temporary directory, which Apply and Save need
-	Shared       string            // a temporary directory for all steps
-	Verb         string            // see step.Request
-	Destroys     bool              // plan with -destroy, and apply in reverse order
-	Overrides    []string          // names of plan checks
-	AllowRebuilt bool              // apply plans although Bazel has built other bytes since
+	Unordered    map[string][]string // by label, the roots whose state one may read although it need not follow them
+	Launchers    map[string]string   // of Targets, by label
+	Environs     map[string][]string // of the launchers, by label. One that is missing inherits ours
+	Advice       Advice
+	ArchiveDir   string   // a temporary directory, which Apply and Save need
+	Shared       string   // a temporary directory for all steps
+	Verb         string   // see step.Request
+	Destroys     bool     // plan with -destroy, and apply in reverse order
+	Overrides    []string // names of plan checks
+	AllowRebuilt bool     // apply plans although Bazel has built other bytes since
 	Jobs         int
 	KeepJSON     bool         // for Save
 	Revision     string       // for Save
@@ -67,6 +71,11 @@ type Rollout struct {
 	Log          *terminal.Screen
 	OnUnsaved    func(Unsaved) // may be nil. It is called as soon as the root fails, also concurrently
 	Lease        string        // see step.Request
+
+	// ReadsOwnInputs says that a launcher can plan without step.Request.Known.
+	ReadsOwnInputs bool
+	// Review may be nil. It may add a note to each new plan, also concurrently. A reason that it returns fails the root.
+	Review func(*summary.Result) (refusal string)
 
 	KeepKey      int // as in summary.Summary
 	Orphans      []deployment.Orphan
@@ -78,6 +87,22 @@ type Rollout struct {
 	applied    sync.Map                     // has the labels of the roots that this run has applied
 
 	hasApproval bool // for any plan
+	byLabel     map[string]*Root
+	index       sync.Once // fills byLabel
+}
+
+// Advice is what messages tell the user to do. It differs between root targets and plain directories.
+type Advice struct {
+	Command func(label, verb string) string // runs a command of Terraform for one root
+	Shared  string                          // for roots that share a state
+	Order   string                          // for a root that uses terraform_remote_state and has no upstream root; may be empty
+}
+
+// ForTargets is the Advice for root targets.
+var ForTargets = Advice{
+	Command: func(label, verb string) string { return "bazel run " + label + " -- " + verb },
+	Shared:  stateaddr.SharedAdvice,
+	Order:   "add the roots that it reads to its after attribute",
 }
 
 func (r *Rollout) keepsPlans() bool { return r.ArchiveDir != "" }
@@ -124,7 +149,13 @@ func (r *Rollout) Summary() summary.Summary {
 
 // selected returns the root with a label, or nil if it is not selected.
 func (r *Rollout) selected(label string) *Root {
-	return xslices.Find(r.Roots, func(root *Root) bool { return root.Label == label })
+	r.index.Do(func() {
+		r.byLabel = map[string]*Root{}
+		for _, root := range r.Roots {
+			r.byLabel[root.Label] = root
+		}
+	})
+	return r.byLabel[label]
 }
 
 // predecessors returns the roots that must be settled before one is applied.
@@ -154,12 +185,14 @@ func (root *Root) set(status summary.Status, note string) {
 // runStep streams applies. Plans are easier to read in one piece.
 func (r *Rollout) runStep(ctx context.Context, root *Root, request step.Request) (step.Response, string, error) {
 	if root.isStreamed = request.Action.Applies() && !r.Quiet; !root.isStreamed {
-		return step.Call(ctx, r.Launchers[root.Label], nil, request)
+		return step.Call(ctx, r.Launchers[root.Label], r.Environs[root.Label], request)
 	}
 	live := stream(r.Log, root.Label)
 	defer live.Close()
-	return step.Stream(ctx, r.Launchers[root.Label], nil, request, live)
+	return step.Stream(ctx, r.Launchers[root.Label], r.Environs[root.Label], request, live)
 }
+
+const excludedNote = "its exclude block applies, so it stays pending"
 
 // call runs a step. Unless it succeeds, it sets the root's status.
 func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (response step.Response, log string, ok bool) {
@@ -192,7 +225,7 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 		root.set(summary.Skipped, interruptedEarly)
 		log = ""
 	case response.Refusal != "":
-		root.set(summary.Failed, response.Refusal+"; nothing was applied")
+		root.set(summary.Failed, response.Refusal+progress(request.Action, ""))
 	case response.NotStarted:
 		root.set(summary.Failed, "nothing was applied")
 	case err != nil && tfcli.Log(log).RefusesStalePlan():
@@ -203,6 +236,8 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 		root.set(summary.Failed, failureNote(request.Action, err, log))
 	case response.Waiting != "":
 		root.set(summary.Waiting, response.Waiting)
+	case response.Excluded:
+		root.set(summary.Excluded, excludedNote)
 	default:
 		ok = true
 	}

@@ -27,7 +27,7 @@ func must(t *testing.T, errs ...error) {
 
 func planned(t *testing.T, plan step.Response) *Rollout {
 	root := &Root{Label: "//live:tf", plan: plan}
-	r := &Rollout{Roots: []*Root{root}, Jobs: 1, Log: terminal.New(io.Discard)}
+	r := &Rollout{Roots: []*Root{root}, Advice: ForTargets, Jobs: 1, Log: terminal.New(io.Discard)}
 	must(t, r.summarize(root))
 	return r
 }
@@ -87,7 +87,7 @@ resource "terraform_data" "keyed" { for_each = toset([var.key]) }`), 0o600))
 
 func TestProvisionalPlans(t *testing.T) {
 	const reader = `"configuration": {"root_module": {"resources": [{"mode": "data", "type": "terraform_remote_state"}]}}`
-	r := &Rollout{Upstream: graph.Upstream{}}
+	r := &Rollout{Upstream: graph.Upstream{}, Advice: ForTargets}
 	add := func(label, content string, after ...string) {
 		text := `{"format_version": "1.2", ` + content + "}"
 		root := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(text)}).Roots[0]
@@ -127,7 +127,7 @@ output "id" { value = data.terraform_remote_state.net.outputs.id }`), 0o600))
 			net := &Root{Label: "net", Status: summary.Planned, Changes: []tfcli.Change{{Action: "output", Address: c.added}}}
 			app := &Root{Label: "app", Status: summary.Failed}
 			r := &round{Rollout: &Rollout{Roots: []*Root{net, app}, Upstream: graph.Upstream{"app": {"net"}}}}
-			if r.findAwaited(t.Context(), app, string(log)); app.Status != c.want {
+			if r.findAwaited(t.Context(), app, []string{"net"}, string(log)); app.Status != c.want {
 				t.Errorf("%+v: got %s for\n%s", c, app.Status, log)
 			}
 		}

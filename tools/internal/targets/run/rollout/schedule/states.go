@@ -14,7 +14,12 @@ import (
 // stateCache reads a root's state once for all its dependents. The outputs stay in memory.
 type stateCache struct {
 	launchers map[string]string
+	environs  map[string][]string
 	reads     once.Map[string, step.Reading]
+}
+
+func (r *Rollout) newStateCache() *stateCache {
+	return &stateCache{launchers: r.Launchers, environs: r.Environs}
 }
 
 // read returns readings by label. It omits the roots whose state it cannot read: a launcher that needs their outputs
@@ -23,7 +28,7 @@ func (c *stateCache) read(ctx context.Context, labels []string) map[string]step.
 	all := map[string]step.Reading{}
 	for _, label := range labels {
 		reading, err := c.reads.Do(ctx, label, func(ctx context.Context) (step.Reading, error) {
-			response, _, err := step.Call(ctx, c.launchers[label], nil, step.Request{Action: step.Outputs})
+			response, _, err := step.Call(ctx, c.launchers[label], c.environs[label], step.Request{Action: step.Outputs})
 			if err != nil {
 				return step.Reading{}, err
 			}

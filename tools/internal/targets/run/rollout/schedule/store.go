@@ -48,6 +48,8 @@ type Saved struct {
 	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
 	Base     string              `json:"base,omitempty"` // as in Rollout
 
+	Unordered map[string][]string `json:"unordered,omitempty"` // likewise
+
 	dir string
 }
 
@@ -64,6 +66,7 @@ type savedRoot struct {
 	Former        *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
 	FormerUnknown bool                   `json:"former_unknown,omitempty"`
 	Left          []inventory.Left       `json:"left,omitempty"`
+	Stage         Stage                  `json:"stage,omitempty"`
 
 	// Schema 1 has these instead of Record.
 
@@ -169,6 +172,7 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 	}
 	s := Saved{Schema: schema, Roots: map[string]savedRoot{}, Deleted: r.Deleted, Revision: r.Revision, Orphaned: r.Orphans, Base: r.Base}
+	s.Unordered = r.Unordered
 	for _, root := range r.Roots {
 		sums := map[string]string{}
 		for name, file := range root.plan.Archives {
@@ -177,7 +181,7 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 		s.Roots[root.Label] = savedRoot{
 			Status: root.plannedStatus(), SHA256: root.checksum(), Archives: sums, Record: &root.plan.Record, Checks: root.plan.Checks,
-			Former: root.Former, FormerUnknown: root.FormerUnknown, Left: root.Left,
+			Former: root.Former, FormerUnknown: root.FormerUnknown, Left: root.Left, Stage: root.Stage,
 		}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
@@ -204,6 +208,7 @@ func (root *Root) plannedStatus() summary.Status {
 func (r *Rollout) Restore(s *Saved) error {
 	r.Orphans = s.Orphaned
 	r.Base = s.Base
+	r.Unordered = s.Unordered
 	for _, root := range r.Roots {
 		saved := s.Roots[root.Label]
 		read := func(suffix string) []byte {
@@ -218,6 +223,7 @@ func (r *Rollout) Restore(s *Saved) error {
 		root.Former = saved.Former
 		root.FormerUnknown = saved.FormerUnknown
 		root.Left = saved.Left
+		root.Stage = saved.Stage
 		root.plan = step.Response{
 			Changes: saved.Status == summary.Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Record: saved.record(),
 			Archives: archives, Checks: saved.Checks,
@@ -250,6 +256,8 @@ func (r *Rollout) restoreResult(root *Root, status summary.Status) error {
 			root.Note = "changed since planning: " + names
 		}
 		return r.summarize(root)
+	case status == summary.Excluded:
+		root.set(summary.Excluded, excludedNote)
 	case status == summary.Failed:
 		root.set(summary.Failed, "no saved plan")
 		root.retry = always

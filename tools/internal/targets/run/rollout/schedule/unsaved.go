@@ -10,6 +10,7 @@ type Unsaved struct {
 	Label   string
 	File    string // relative to the workspace; empty if terraform could only print the state
 	Printed []byte // nil if the log does not have it in one piece
+	Name    string // for the file of Printed, relative to the workspace; empty for a root target, whose label gives it
 }
 
 func (r *Rollout) reportUnsaved(state Unsaved) {

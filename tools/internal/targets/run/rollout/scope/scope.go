@@ -28,7 +28,8 @@ type Criteria struct {
 	Patterns []string
 	Caller   string // the directory that patterns are relative to
 
-	Changed string // a revision
+	Changed string   // a revision
+	Pending []string // with Changed, roots that are selected with their readers, even if they have not changed
 	// Options returns the tool and what is known of remote modules, for Changed.
 	Options func() (config.Options, error)
 
@@ -146,6 +147,9 @@ func (s *Selection) keepChanged(ctx context.Context, bazel *graph.Bazel, c Crite
 	change.Caller = c.Caller
 	s.Change = change
 	s.reasons = change.Select(s.Graph)
+	if err := s.addPending(c); err != nil {
+		return err
+	}
 	s.Labels = slices.Sorted(maps.Keys(s.reasons))
 	s.warnOfUnusedValues(ctx, bazel, c, change)
 	s.warnOfReaders(options)

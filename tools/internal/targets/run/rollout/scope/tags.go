@@ -23,24 +23,28 @@ func (s *Selection) KeepTags(filters []string) error {
 	if len(filters) == 0 {
 		return nil
 	}
+	for _, filter := range filters {
+		if tag := strings.TrimPrefix(filter, "-"); !s.isUsed(tag) && filter != excludeManual {
+			s.Warnings = append(s.Warnings, fmt.Sprintf("no root module that the patterns match has the tag %q", tag))
+		}
+	}
+	s.Labels = slices.DeleteFunc(slices.Clone(s.Labels), func(label string) bool { return !s.passes(label, filters) })
+	s.Layers = [][]summary.Result{}
+	return s.order()
+}
+
+// passes reports whether some tag filters keep a root.
+func (s *Selection) passes(label string, filters []string) bool {
 	var wanted, unwanted []string
 	for _, filter := range filters {
-		tag, excludes := strings.CutPrefix(filter, "-")
-		if excludes {
+		if tag, excludes := strings.CutPrefix(filter, "-"); excludes {
 			unwanted = append(unwanted, tag)
 		} else {
 			wanted = append(wanted, tag)
 		}
-		if !s.isUsed(tag) && filter != excludeManual {
-			s.Warnings = append(s.Warnings, fmt.Sprintf("no root module that the patterns match has the tag %q", tag))
-		}
 	}
-	s.Labels = slices.DeleteFunc(slices.Clone(s.Labels), func(label string) bool {
-		isWanted := len(wanted) == 0 || s.hasTag(label, wanted...)
-		return !isWanted || s.hasTag(label, unwanted...)
-	})
-	s.Layers = [][]summary.Result{}
-	return s.order()
+	isWanted := len(wanted) == 0 || s.hasTag(label, wanted...)
+	return isWanted && !s.hasTag(label, unwanted...)
 }
 
 func (s *Selection) hasTag(label string, tags ...string) bool {

@@ -73,8 +73,9 @@ type Request struct {
 
 	// As planning returned them.
 
-	Record   savedplan.Description // Check, Apply and PlanAndApply
+	Record   savedplan.Description // Check, Apply and PlanAndApply; for Plan, that of the plan that it replaces
 	Plan     []byte                // Apply
+	Shown    []byte                // Apply: the JSON of Plan
 	Archives map[string]string     // Apply
 }
 
@@ -106,10 +107,11 @@ type Reading struct {
 	Declared     []string // the outputs in the configuration
 }
 
-// Response is the result of a step. A step that fails has none, unless it sets Unsaved, Printed or NotStarted.
+// Response is the result of a step. A step that fails has none, unless it sets Unsaved, Printed, NotStarted or Refusal.
 type Response struct {
 	Waiting    string           // names an input that does not exist yet; nothing was done
 	Stale      savedplan.Change // nothing was done
+	Excluded   bool             // the team has excluded the root from deployments; nothing was done
 	Unsaved    string           // the file with a state that the backend did not store, relative to the workspace
 	Printed    bool             // such a state is only in the log
 	NotStarted bool             // an apply has failed or was interrupted before terraform started
@@ -159,7 +161,7 @@ func Stream(ctx context.Context, launcher string, environ []string, request Requ
 	cmd.Stdin = bytes.NewReader(input)
 	cmd.Stdout = &stdout
 	cmd.Stderr = io.MultiWriter(&stderr, live)
-	err = run(ctx, cmd)
+	err = Run(ctx, cmd)
 	log := strings.Trim(stderr.String(), "\r\n")
 	if invalid := json.Unmarshal(stdout.Bytes(), &response); invalid != nil {
 		return Response{}, log, cmp.Or(err, fmt.Errorf("invalid response from %s: %w", launcher, invalid))
@@ -170,8 +172,8 @@ func Stream(ctx context.Context, launcher string, environ []string, request Requ
 	return response, log, nil // the step is complete, even if an interrupt came too late to stop it
 }
 
-// run interrupts a launcher once, when the context is canceled or this process dies.
-func run(ctx context.Context, cmd *exec.Cmd) error {
+// Run runs a launcher, or a program of one. It interrupts that once, when the context is canceled or this process dies.
+func Run(ctx context.Context, cmd *exec.Cmd) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ const (
 	Failed      Status = "failed"
 	Skipped     Status = "skipped"
 	Interrupted Status = "interrupted"
+	Excluded    Status = "excluded" // by the exclude block of a Terragrunt unit
 )
 
 // mayChange is what the user reads for an Unchanged root that is Provisional. JSON keeps both fields.
@@ -81,6 +82,12 @@ type Summary struct {
 
 	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
 	KeepKey  int                 `json:"keep_key,omitempty"` // the number of roots with state encryption outside the run
+}
+
+// Remainder has the labels of the roots that are pending after an apply.
+type Remainder struct {
+	Unfinished []string // not applied, or applied before an output that they may read has changed. They fail the apply
+	Postponed  []string // targeted or excluded, as the team has asked
 }
 
 // JSONFile is the name of a saved Summary.

@@ -113,10 +113,15 @@ var ErrVariables = errors.New("invalid variables")
 // CheckVariables stops a command whose variables cannot be read. terraform 1.15 reports that, plans with the defaults
 // instead, and exits with 0.
 func CheckVariables(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) error {
-	files := slices.Clone(t.VarPaths)
-	for _, name := range fsutil.Names(dir.Path()) {
+	return CheckValues(dir.Path(), t.VarPaths, line)
+}
+
+// CheckValues is CheckVariables for a working directory and some further variable files.
+func CheckValues(dir string, files []string, line tfcli.CommandLine) error {
+	files = slices.Clone(files)
+	for _, name := range fsutil.Names(dir) {
 		if filekind.IsAutoLoaded(name) {
-			files = append(files, filepath.Join(dir.Path(), name))
+			files = append(files, filepath.Join(dir, name))
 		}
 	}
 	for _, f := range line.Only("var-file") {

@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/buildtools/labels"
 
@@ -32,7 +33,7 @@ func Name(label string) string {
 func Label(name string) string {
 	dir, base := path.Split(filepath.ToSlash(name))
 	match := fileName.FindStringSubmatch(base)
-	if match == nil || match[1] == "" {
+	if match == nil || match[1] == "" || strings.Contains(match[1], directorySeparator) {
 		return ""
 	}
 	target, err := url.QueryUnescape(match[1])
@@ -40,4 +41,31 @@ func Label(name string) string {
 		return ""
 	}
 	return "/" + path.Join("/", dir) + ":" + target
+}
+
+// Directory is a root module or a unit without a target, in one of its workspaces.
+type Directory struct {
+	Dir       string // relative to the workspace of Bazel
+	Program   string // terraform, tofu or terragrunt
+	Workspace string // of Terraform
+}
+
+// directorySeparator is in no name of a target's state, which is escaped.
+const directorySeparator = "="
+
+// Name returns the file for an unsaved state of the directory, such as live/db/errored.terraform=prod.tfstate.
+func (d Directory) Name() string {
+	return path.Join(d.Dir, "errored."+d.Program+directorySeparator+url.QueryEscape(d.Workspace)+".tfstate")
+}
+
+// DirectoryOf is the inverse of Directory.Name.
+func DirectoryOf(name string) (d Directory, isNamed bool) {
+	name = filepath.ToSlash(name)
+	match := fileName.FindStringSubmatch(path.Base(name))
+	if match == nil {
+		return d, false
+	}
+	program, escaped, isNamed := strings.Cut(match[1], directorySeparator)
+	workspace, err := url.QueryUnescape(escaped)
+	return Directory{Dir: path.Dir(name), Program: program, Workspace: workspace}, isNamed && err == nil
 }

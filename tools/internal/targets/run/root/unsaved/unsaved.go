@@ -87,18 +87,6 @@ func (w Watcher) Collect(line tfcli.CommandLine, code int) (file string, err err
 	return file, err
 }
 
-// CopyForScripts also gives a collected state terraform's own name, unless that is taken.
-func CopyForScripts(t *target.Root, dir workdir.Dir, file string) error {
-	to := filepath.Join(dir.Path(), tfcli.ErroredState)
-	if dir.IsStaged() {
-		to = filepath.Join(t.Package, tfcli.ErroredState)
-	}
-	if file == "" || fsutil.Exists(to) {
-		return nil
-	}
-	return fsutil.CopyFile(file, to, 0o600)
-}
-
 // Check returns the state that an earlier run has left, with an error that says what to do. Planning would ignore the
 // resources that only this state has.
 func Check(t *target.Root) (file string, err error) {

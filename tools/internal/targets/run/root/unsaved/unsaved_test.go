@@ -81,11 +81,10 @@ func TestLaterFailureReplacesNoState(t *testing.T) {
 	for _, text := range []string{state, laterState} {
 		watcher := Watch(root, dir)
 		must(t, fsutil.Save(filepath.Join(dir.Path(), tfcli.ErroredState), text))
-		file, err := watcher.Collect(tfcli.Command("apply"), 1)
+		_, err := watcher.Collect(tfcli.Command("apply"), 1)
 		must(t, err)
-		must(t, CopyForScripts(root, dir, file))
 	}
-	kept := map[string]string{"errored.prod.tfstate": state, "errored.prod@2.tfstate": laterState, tfcli.ErroredState: state}
+	kept := map[string]string{"errored.prod.tfstate": state, "errored.prod@2.tfstate": laterState}
 	for name, want := range kept {
 		if got := fsutil.Load(filepath.Join(root.Package, name)); got != want {
 			t.Errorf("%s has %q, want %q", name, got, want)

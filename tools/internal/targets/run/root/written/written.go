@@ -25,13 +25,12 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/root/session"
-	"rules_tf_mirror/tools/internal/targets/run/root/workdir"
 )
 
 // Lock locks these files and errored.tfstate until the session ends. Plans that only read a file share its lock.
 func Lock(ctx context.Context, s *session.Session) error {
 	files := append(slices.Clip(s.Config.Written), config.Written{File: filepath.Join(s.Dir.Path(), tfcli.ErroredState)})
-	exclusive := locks(files, s.Line.Command == "apply")
+	exclusive := Locks(files, s.Line.Command == "apply")
 	for _, name := range slices.Sorted(maps.Keys(exclusive)) { // every process locks in the same order
 		if err := s.Lease.Hold(ctx, s.Target.Store.Shared(name), exclusive[name]); err != nil {
 			return err
@@ -40,8 +39,8 @@ func Lock(ctx context.Context, s *session.Session) error {
 	return nil
 }
 
-// locks returns, by the name of each lock, whether it is exclusive.
-func locks(files []config.Written, applies bool) map[string]bool {
+// Locks returns, by the name of each lock, whether it is exclusive.
+func Locks(files []config.Written, applies bool) map[string]bool {
 	exclusive := map[string]bool{}
 	for _, w := range files {
 		name := digest.Of(fsutil.RealPath(w.File)) + ".written"
@@ -89,15 +88,15 @@ func archivePaths(m *tfjson.StateModule) (names []string) {
 }
 
 // locate returns the file that a provider opens for a path.
-func locate(dir workdir.Dir, name string) string {
+func locate(dir string, name string) string {
 	if !filepath.IsAbs(name) {
-		name = dir.Path() + string(filepath.Separator) + name
+		name = dir + string(filepath.Separator) + name
 	}
 	return fsutil.RealPath(name)
 }
 
 // Sums returns the SHA-256 of each file that exists.
-func Sums(dir workdir.Dir, names []string) map[string]string {
+func Sums(dir string, names []string) map[string]string {
 	sums := map[string]string{}
 	for _, name := range names {
 		if sum, err := provider.FileSHA256(locate(dir, name)); err == nil {
@@ -108,12 +107,12 @@ func Sums(dir workdir.Dir, names []string) map[string]string {
 }
 
 // SumsNow returns Sums for the files whose sums a plan has recorded.
-func SumsNow(dir workdir.Dir, planned map[string]string) map[string]string {
+func SumsNow(dir string, planned map[string]string) map[string]string {
 	return Sums(dir, slices.Collect(maps.Keys(planned)))
 }
 
 // SaveArchives copies archives into a directory, and returns the copies. A copy is named after its SHA-256.
-func SaveArchives(dir workdir.Dir, names []string, to string) (map[string]string, error) {
+func SaveArchives(dir string, names []string, to string) (map[string]string, error) {
 	copies := map[string]string{}
 	for _, name := range names {
 		file := locate(dir, name)
@@ -133,7 +132,7 @@ func SaveArchives(dir workdir.Dir, names []string, to string) (map[string]string
 }
 
 // RestoreArchives writes what planning has written.
-func RestoreArchives(dir workdir.Dir, copies map[string]string) error {
+func RestoreArchives(dir string, copies map[string]string) error {
 	for name, saved := range copies {
 		file := locate(dir, name)
 		if sum, _ := provider.FileSHA256(file); sum == filepath.Base(saved) {

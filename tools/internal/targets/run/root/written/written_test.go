@@ -27,7 +27,7 @@ func TestArchiveLocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, exclusive := range locks(c.Written, false) {
+		for name, exclusive := range Locks(c.Written, false) {
 			if exclusive {
 				return name
 			}

@@ -75,12 +75,12 @@ func (other) Readable(r record.Remote) record.Remote { return r }
 func (other) Writable(r record.Remote) record.Remote { return r }
 
 func (other) RequestApproval(_ context.Context, plans string) (string, error) {
-	return fmt.Sprintf("To approve these plans, run `ci apply --approve=%s`.", plans), nil
+	return fmt.Sprintf("To approve these plans, run the step `apply --approve=%s`.", plans), nil
 }
 
 func (o other) Approval(_ context.Context, plans string) (string, error) {
 	if o.approved != plans {
-		return "", fmt.Errorf("%w. Review them, and pass --approve=ID with the ID that `ci plan` has printed", ErrNotApproved)
+		return "", fmt.Errorf("%w. Review them, and pass --approve=ID with the ID that the step plan has printed", ErrNotApproved)
 	}
 	return "--approve=" + plans, nil
 }

@@ -76,6 +76,10 @@ func TestApprovalWithoutReviewers(t *testing.T) {
 	started := func(name string, sender forges.Account, id string) process.Env {
 		return gitHubEnv(t, server, name, map[string]any{"sender": sender, "inputs": map[string]string{"run": "41", "plans": id}})
 	}
+	approves := func(run string) process.Env {
+		inputs := map[string]string{"run": run, "plans": plans}
+		return gitHubEnv(t, server, "workflow_dispatch", map[string]any{"sender": forges.Reviewer, "inputs": inputs})
+	}
 	manual := func(variables ...string) process.Env {
 		return slices.Concat([]string{"GITLAB_CI=true", "CI_JOB_MANUAL=true"}, variables)
 	}
@@ -84,19 +88,22 @@ func TestApprovalWithoutReviewers(t *testing.T) {
 		flag string
 		want error
 	}{
-		"dispatch":             {started("workflow_dispatch", forges.Reviewer, plans+" "), "", nil},
-		"replaced by a re-run": {started("workflow_dispatch", forges.Reviewer, "fedcba9876543210"), "", ErrNotApproved},
-		"dispatch without ID":  {started("workflow_dispatch", forges.Reviewer, ""), "", ErrNotApproved},
-		"dispatch by a bot":    {started("workflow_dispatch", forges.Job, plans), "", ErrNotApproved},
-		"another event":        {started("push", forges.Reviewer, plans), "", ErrNotApproved},
-		"manual job":           {manual("PLANS_ID=" + plans), "", nil},
-		"delayed job":          {manual(), "", ErrNotApproved},
-		"replaced by a retry":  {manual("PLANS_ID=fedcba9876543210"), "", ErrNotApproved},
-		"played by a bot":      {manual("PLANS_ID="+plans, "GITLAB_USER_LOGIN=project_5_bot_0a1b"), "", ErrNotApproved},
-		"automatic job":        {append(server.GitLabEnv(), "PLANS_ID="+plans), plans, ErrNotApproved},
-		"other service":        {nil, plans, nil},
-		"other plans":          {nil, "fedcba9876543210", ErrNotApproved},
-		"no flag":              {nil, "", ErrNotApproved},
+		"dispatch":              {started("workflow_dispatch", forges.Reviewer, plans+" "), "", nil},
+		"replaced by a re-run":  {started("workflow_dispatch", forges.Reviewer, "fedcba9876543210"), "", ErrNotApproved},
+		"dispatch without ID":   {started("workflow_dispatch", forges.Reviewer, ""), "", ErrNotApproved},
+		"dispatch by a bot":     {started("workflow_dispatch", forges.Job, plans), "", ErrNotApproved},
+		"run of a pull request": {approves(forges.RunOfPullRequest), "", ErrForeignRun},
+		"run of another commit": {approves(forges.RunOfOtherCommit), "", ErrForeignRun},
+		"run that is a path":    {approves("40/../41"), "", ErrForeignRun},
+		"another event":         {started("push", forges.Reviewer, plans), "", ErrNotApproved},
+		"manual job":            {manual("PLANS_ID=" + plans), "", nil},
+		"delayed job":           {manual(), "", ErrNotApproved},
+		"replaced by a retry":   {manual("PLANS_ID=fedcba9876543210"), "", ErrNotApproved},
+		"played by a bot":       {manual("PLANS_ID="+plans, "GITLAB_USER_LOGIN=project_5_bot_0a1b"), "", ErrNotApproved},
+		"automatic job":         {append(server.GitLabEnv(), "PLANS_ID="+plans), plans, ErrNotApproved},
+		"other service":         {nil, plans, nil},
+		"other plans":           {nil, "fedcba9876543210", ErrNotApproved},
+		"no flag":               {nil, "", ErrNotApproved},
 	} {
 		_, err := Detect(c.env, Options{Environment: "production", Approved: c.flag}).Approval(t.Context(), plans)
 		if !errors.Is(err, c.want) {

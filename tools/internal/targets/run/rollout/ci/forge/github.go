@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ func newGitHub(env process.Env, environment string) gitHub {
 // event is what has started the run.
 type event struct {
 	Sender      account
-	Inputs      struct{ Plans string }
+	Inputs      struct{ Run, Plans string }
 	PullRequest struct {
 		Number int
 		Head   struct{ SHA string }
@@ -150,14 +151,14 @@ func (g gitHub) Approval(ctx context.Context, plans string) (string, error) {
 			return "", err
 		}
 		if e.Inputs.Plans != "" { // without it, the run has made its own plans
-			return dispatchApproval(e, plans)
+			return g.dispatchApproval(ctx, e, plans)
 		}
 	}
 	return g.reviewApproval(ctx)
 }
 
 // dispatchApproval compares the ID, because a re-run replaces the plans of a run.
-func dispatchApproval(e event, plans string) (string, error) {
+func (g gitHub) dispatchApproval(ctx context.Context, e event, plans string) (string, error) {
 	if e.Sender.Type != person {
 		return "", fmt.Errorf("%w: %s, which has started this run, is not a person's account", ErrNotApproved, e.Sender.Login)
 	}
@@ -165,7 +166,33 @@ func dispatchApproval(e event, plans string) (string, error) {
 		return "", fmt.Errorf("%w: that run's plans do not have the ID %q. Review its latest summary, and use the ID in it",
 			ErrNotApproved, e.Inputs.Plans)
 	}
+	if err := g.checkRun(ctx, e.Inputs.Run); err != nil {
+		return "", err
+	}
 	return e.Sender.Login + ", by starting the workflow", nil
+}
+
+// ErrForeignRun says that the plans come from a run whose workflow nobody need have reviewed.
+var ErrForeignRun = errors.New("the plans were not made by a run of this commit")
+
+// checkRun accepts only a run whose workflow and code are those of this one. A pull request can edit the workflow, read the key, and upload
+// any plans under this commit's name.
+func (g gitHub) checkRun(ctx context.Context, id string) error {
+	var run struct {
+		Event string
+		SHA   string `json:"head_sha"`
+	}
+	if _, err := strconv.ParseUint(id, 10, 64); err != nil { // the action that downloads the plans might read it in another way
+		return fmt.Errorf("%w: %q is not the ID of a run. Use the command in the plan job's summary", ErrForeignRun, id)
+	}
+	if err := g.get(ctx, g.repository+"/actions/runs/"+id, &run); err != nil {
+		return fmt.Errorf("cannot read run %s, which takes the permission `actions: read`: %w", id, err)
+	}
+	if !slices.Contains([]string{"push", "workflow_dispatch", "schedule"}, run.Event) || run.SHA != g.env.Get("GITHUB_SHA") {
+		return fmt.Errorf("%w: run %s was started by %s for %s, and this run is for %s. Approve the latest run of this branch",
+			ErrForeignRun, id, run.Event, run.SHA, g.env.Get("GITHUB_SHA"))
+	}
+	return nil
 }
 
 // reviewApproval also needs the rule to be in force, because a review does not say which attempt of the run it was for.

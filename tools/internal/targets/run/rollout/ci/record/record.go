@@ -3,6 +3,7 @@
 package record
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -21,7 +22,16 @@ type LastApply struct {
 	Scope    string          `json:"scope,omitempty"`    // the patterns and tags; empty for all roots
 	Approval string          `json:"approval,omitempty"` // who gave it, and how
 	Roots    map[string]Root `json:"roots"`              // those that may have resources, by label
+
+	// Pending lists the only roots in Scope that may differ from what Commit describes. It is set only without Complete, so that a version
+	// which does not know it plans every root. If both are unset, any root may differ.
+	Pending []string `json:"pending,omitempty"`
+	// Outside has, by directory, the version of each state that Scope is known to read but does not contain.
+	Outside map[string]string `json:"outside,omitempty"`
 }
+
+// IsBase reports whether a plan may leave out the roots that are not pending, and have not changed since Commit.
+func (r LastApply) IsBase() bool { return r.Complete || len(r.Pending) > 0 }
 
 // Root says where a root has its state. An address is zero if it is unknown.
 type Root struct {
@@ -49,15 +59,16 @@ func (r LastApply) Located() map[string]stateaddr.Address {
 	return addresses
 }
 
-// Planning is a successful run of `roots plan`.
+// Planning is a run that has tried to plan all selected roots.
 type Planning struct {
 	Commit, Scope string
 	Before, Now   deployment.Snapshot
 	Summary       summary.Summary
+	Outside       map[string]string
 }
 
-// Started returns the record for the time in which the plans are applied. It forgets no root. A root without a plan keeps its former
-// address, because nothing has checked yet that its state has come along.
+// Started returns the record for the time in which the plans are applied. All selected roots are pending, and no root is forgotten. A root
+// without a plan keeps its former address, because nothing has checked yet that its state has come along.
 func (r LastApply) Started(p Planning) LastApply {
 	roots := map[string]Root{}
 	for _, label := range p.Summary.Deleted {
@@ -67,12 +78,15 @@ func (r LastApply) Started(p Planning) LastApply {
 	for label := range p.Before.Addresses {
 		roots[label] = rootOf(p.Before, label, r.Roots[label].Located)
 	}
+	var pending []string
 	for _, result := range p.Summary.Roots {
+		pending = append(pending, result.Label)
 		if result.Status == summary.Planned || result.Status == summary.Unchanged {
 			roots[result.Label] = rootOf(p.Now, result.Label, result.State)
 		}
 	}
-	return LastApply{Schema: schema, Commit: p.Commit, Scope: p.Scope, Roots: roots}
+	slices.Sort(pending)
+	return LastApply{Schema: schema, Commit: p.Commit, Scope: p.Scope, Roots: roots, Pending: pending, Outside: p.Outside}
 }
 
 // Completed returns the record for the time after all plans are applied. It drops the deleted roots.
@@ -85,11 +99,37 @@ func (r LastApply) Completed(p Planning) LastApply {
 			roots[label] = rootOf(p.Now, label, stateaddr.Address{})
 		}
 	}
+	var targeted summary.Remainder
 	for _, result := range p.Summary.Roots {
-		roots[result.Label] = rootOf(p.Now, result.Label, result.State)
+		roots[result.Label] = rootOf(p.Now, result.Label, cmp.Or(result.State, r.Roots[result.Label].Located))
+		if result.Partial {
+			targeted.Postponed = append(targeted.Postponed, result.Label)
+		}
 	}
-	isPartial := slices.ContainsFunc(p.Summary.Roots, func(result summary.Result) bool { return result.Partial })
-	return LastApply{Schema: schema, Commit: p.Commit, Complete: !isPartial, Scope: p.Scope, Roots: roots}
+	completed := LastApply{Schema: schema, Commit: p.Commit, Complete: true, Scope: p.Scope, Roots: roots, Outside: p.Outside}
+	return completed.Leaving(r.Started(p), targeted)
+}
+
+// Leaving takes the result of Completed, and returns the record for an apply that has left some roots pending. Those keep the addresses
+// that they have in started. While a root is unfinished, the deleted roots stay too, because it may have to continue one of their states.
+func (r LastApply) Leaving(started LastApply, left summary.Remainder) LastApply {
+	pending := slices.Concat(left.Unfinished, left.Postponed)
+	roots := map[string]Root{}
+	if len(left.Unfinished) > 0 {
+		maps.Copy(roots, started.Roots)
+	}
+	maps.Copy(roots, r.Roots)
+	for _, label := range pending {
+		if root, isRecorded := started.Roots[label]; isRecorded {
+			roots[label] = root
+		} else {
+			delete(roots, label)
+		}
+	}
+	r.Roots = roots
+	r.Pending = slices.Compact(slices.Sorted(slices.Values(append(pending, r.Pending...))))
+	r.Complete = r.Complete && len(r.Pending) == 0
+	return r
 }
 
 func rootOf(s deployment.Snapshot, label string, located stateaddr.Address) Root {

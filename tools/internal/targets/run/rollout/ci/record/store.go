@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
@@ -39,7 +38,7 @@ func (s Store) Ref() string { return "refs/applied/" + s.Name }
 func (s Store) version(ctx context.Context) (Version, error) {
 	objects, err := s.list(ctx, s.Ref(), tagRef)
 	v := Version{Ref: objects[s.Ref()]}
-	if s.Name == DefaultName {
+	if s.Name == DefaultName && v.Ref == "" { // the first apply has taken the tag over
 		v.Tag = objects[tagRef]
 	}
 	return v, err
@@ -55,20 +54,11 @@ func (s Store) Read(ctx context.Context) (r LastApply, v Version, err error) {
 			return r, v, fmt.Errorf("cannot read %s: %w", s.Ref(), err)
 		}
 	}
-	if v.Tag == "" {
-		return r, v, nil
+	if v.Tag != "" {
+		if r, err = s.readTag(ctx, v.Tag); err != nil {
+			return r, v, fmt.Errorf("cannot read %s: %w", tagRef, err)
+		}
 	}
-	tagged, err := s.readTag(ctx, v.Tag)
-	if err != nil {
-		return r, v, fmt.Errorf("cannot read %s: %w", tagRef, err)
-	}
-	if v.Ref == "" {
-		return tagged, v, nil
-	}
-	// The tag has come back. An earlier workflow may have applied since, or someone has pushed an old copy. Neither commit is certain.
-	maps.Copy(tagged.Roots, r.Roots)
-	r.Roots = tagged.Roots
-	r.Complete = false
 	return r, v, nil
 }
 

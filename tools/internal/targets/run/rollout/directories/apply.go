@@ -1,0 +1,111 @@
+package directories
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
+	"rules_tf_mirror/tools/internal/targets/run/root/written"
+	"rules_tf_mirror/tools/internal/targets/run/savedplan"
+)
+
+// apply answers step.Apply, and step.Check for an empty plan.
+func (d *directory) apply(ctx context.Context) (step.Response, error) {
+	notStarted := step.Response{NotStarted: d.request.Action.Applies()}
+	unit, err := d.render(ctx, d.MayBeExcluded) // this job may have other variables than the one that has planned
+	if err != nil {
+		return notStarted, err
+	}
+	if unit.isExcluded() {
+		return step.Response{Excluded: true}, nil
+	}
+	if err := d.lockWritten(ctx); err != nil {
+		return notStarted, err
+	}
+	change, err := d.compare(ctx)
+	switch {
+	case err != nil:
+		return notStarted, err
+	case change != savedplan.None:
+		return step.Response{Stale: change}, nil
+	case d.request.Record.HasMocks:
+		return notStarted, refuse("its plan has mock outputs", "%s would be applied with the mock outputs of a dependency. Apply that unit "+
+			"first.\nIf the dependency is skipped or disabled, remove its mocks, or list apply in mock_outputs_allowed_terraform_commands", d.Name)
+	case d.request.Action == step.Check:
+		return step.Response{}, nil
+	}
+	line, err := d.prepareApply(ctx)
+	if err != nil {
+		return notStarted, err
+	}
+	started, code, err := d.runNoted(ctx, line)
+	switch {
+	case err == nil && started.Dir == "":
+		return notStarted, fmt.Errorf("terragrunt exited with code %d, and has not run the locked Terraform", code)
+	case err == nil && code == 0:
+		return step.Response{}, nil
+	}
+	file, errCollect := d.collectUnsaved(started.Dir)
+	return step.Response{Unsaved: file}, errors.Join(err, errCollect, fmt.Errorf("apply exited with code %d", code))
+}
+
+// compare says why the plan is no longer current.
+func (d *directory) compare(ctx context.Context) (savedplan.Change, error) {
+	planned := d.request.Record
+	now := savedplan.Description{Earlier: d.request.Earlier, Kept: written.SumsNow(d.path(d.Name), planned.Kept)}
+	if planned.StateVersion != "" {
+		state, err := d.pullState(ctx)
+		if err != nil {
+			return savedplan.None, err
+		}
+		now.StateVersion = state.Version()
+	}
+	return savedplan.Check(planned, now), nil
+}
+
+// prepareApply initializes the directory, writes the plan and its files, and returns the command that applies it.
+func (d *directory) prepareApply(ctx context.Context) (line tfcli.CommandLine, err error) {
+	if err := d.initialize(ctx); err != nil {
+		return line, err
+	}
+	if isUnit(d.Directory) && len(d.request.Archives) > 0 { // Terragrunt would take a copy that has only those files for outdated
+		if _, err := d.query(ctx, "init", d.command(tfcli.Command("init").With(tfcli.Switch("no-color")))); err != nil {
+			return line, err
+		}
+	}
+	if err := d.restoreFiles(); err != nil {
+		return line, err
+	}
+	if err := os.WriteFile(d.planFile(), d.request.Plan, 0o600); err != nil {
+		return line, err
+	}
+	values, err := tfcli.VariablesToRepeat(d.Tool, d.planFile(), func() ([]byte, error) { return d.request.Shown, nil })
+	if err != nil {
+		return line, err
+	}
+	flags, err := d.variableFlags(values)
+	return tfcli.Command("apply", d.planFile()).With(flags...), errors.Join(err, ctx.Err())
+}
+
+// collectUnsaved moves a state that the backend has rejected from Terraform's working directory, which may be Terragrunt's copy, to the
+// directory. It returns the new name, or "" if there is no such state. On a full disk the file is incomplete, and the log has the state.
+func (d *directory) collectUnsaved(dir string) (name string, err error) {
+	file := filepath.Join(dir, tfcli.ErroredState)
+	if dir == "" || !fsutil.Exists(file) {
+		return "", nil
+	}
+	if !json.Valid([]byte(fsutil.Load(file))) {
+		return "", os.Remove(file)
+	}
+	name = unsavedName(d.Directory, d.environ)
+	if err := fsutil.CopyFile(file, d.path(name), 0o600); err != nil { // the copy may be on another disk
+		return fsutil.Relative(d.Workspace, file), err
+	}
+	return name, os.Remove(file)
+}
