@@ -30,8 +30,11 @@ type Place struct {
 	Unit string // the directory of that copy's unit; empty if it is unknown
 }
 
-// Find locates a real, absolute directory. workspace is the checkout that has started with_mirror, and pwd the value of $PWD, which
-// Terragrunt passes on unchanged. Either may be empty.
+// Find returns the Place of dir, which must be absolute and without symbolic links. In Terragrunt's copy of a unit, the checkout and the
+// name are the unit's. If no checkout contains the directory, the place has workspace as its checkout, and no name.
+//
+// workspace is the checkout that has started with_mirror, and pwd is the value of $PWD, which Terragrunt passes on unchanged. Either may be
+// empty.
 func Find(dir, workspace, pwd string) Place {
 	if workspace != "" {
 		workspace = fsutil.RealPath(workspace)
@@ -57,7 +60,8 @@ func Find(dir, workspace, pwd string) Place {
 	return p
 }
 
-// spelled returns a directory with the names that Git and the lock have for it. On a Mac, -chdir=prod also finds Prod.
+// spelled returns dir with the upper and lower case that its names have on the disk, and so in Git and in the locked versions. On a Mac,
+// -chdir=prod also finds Prod. It changes only the part below checkout.
 func spelled(checkout, dir string) string {
 	if dir == checkout || !fsutil.IsWithin(checkout, dir) {
 		return dir
@@ -74,7 +78,8 @@ func spelled(checkout, dir string) string {
 	return filepath.Join(parent, names[i])
 }
 
-// otherCase changes only ASCII letters, about which all file systems that ignore case agree.
+// otherCase turns an ASCII letter from upper to lower case, or back. It changes no other character, because file systems that ignore case
+// agree only about ASCII.
 func otherCase(r rune) rune {
 	if r > unicode.MaxASCII {
 		return r
@@ -85,11 +90,12 @@ func otherCase(r rune) rune {
 	return unicode.ToUpper(r)
 }
 
-// LacksUnit reports whether the directory is in a copy whose unit is unknown, so that neither the lock nor Git can be asked about it.
+// LacksUnit reports whether the directory is in a copy by Terragrunt whose unit is unknown. Then neither its locked versions nor its state
+// in Git can be looked up.
 func (p Place) LacksUnit() bool { return p.Copy != "" && p.Unit == "" }
 
-// CheckoutOf returns the nearest directory at or above dir that uses these rules, such as a worktree of workspace. It is empty if there
-// is none. Runfiles count too, except for a bundle, which has no workspace.
+// CheckoutOf returns the nearest directory at or above dir that is workspace or uses rules_tf_mirror, such as another worktree. It returns
+// "" if there is none. A runfiles tree is a checkout too, unless workspace is empty, as for a bundle.
 func CheckoutOf(dir, workspace string) string {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if dir == workspace || usesRules(dir) || workspace != "" && bazel.IsRunfiles(dir) {
@@ -99,7 +105,8 @@ func CheckoutOf(dir, workspace string) string {
 	return ""
 }
 
-// usesRules also looks into the lockfile, because MODULE.bazel may name the rules in a file that it includes.
+// usesRules reports whether the MODULE.bazel or MODULE.bazel.lock in dir mentions rules_tf_mirror. The lock file matters because
+// MODULE.bazel may name the rules in a file that it includes.
 func usesRules(dir string) bool {
 	const rules = "rules_tf_mirror"
 	module := filepath.Join(dir, "MODULE.bazel")

@@ -17,23 +17,25 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// CacheDir is terragrunt.CacheDir.
+// CacheDir is the name of Terragrunt's default download directory, .terragrunt-cache.
 const CacheDir = terragrunt.CacheDir
 
-// Hash is terragrunt.Hash.
+// Hash returns the name that Terragrunt derives from a unit's path, or from a source, for a directory of its cache.
 func Hash(text string) string { return terragrunt.Hash(text) }
 
+// isHash reports whether name could be a result of Hash: a SHA-1 in base64 for URLs, without padding.
 func isHash(name string) bool {
 	sum, err := base64.RawURLEncoding.Strict().DecodeString(name)
 	return err == nil && len(sum) == sha1.Size
 }
 
-// IsNumbered reports whether the directory is named like the temporary one in which Terragrunt reads the outputs of a dependency.
+// IsNumbered reports whether the directory is in no copy, and its name has only digits. Terragrunt reads the outputs of a dependency in
+// such a temporary directory.
 func (p Place) IsNumbered() bool {
 	return p.Copy == "" && strings.Trim(filepath.Base(p.Dir), "0123456789") == ""
 }
 
-// OutputsOf returns the unit whose outputs Terragrunt reads in a numbered directory. It is empty outside the default download directory.
+// OutputsOf returns the unit whose outputs Terragrunt reads, if the directory is UNIT/.terragrunt-cache/NUMBER. Otherwise it returns "".
 func (p Place) OutputsOf() string {
 	if downloads := filepath.Dir(p.Dir); p.IsNumbered() && filepath.Base(downloads) == CacheDir {
 		return filepath.Dir(downloads)
@@ -41,7 +43,8 @@ func (p Place) OutputsOf() string {
 	return ""
 }
 
-// copyOf returns the top of the copy that a directory is in.
+// copyOf returns the top of Terragrunt's copy that contains dir, or "". That top is two levels below a .terragrunt-cache, or else it and
+// its parent are both named like hashes.
 func copyOf(dir string) string {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		ofUnit := filepath.Dir(dir)
@@ -55,7 +58,10 @@ func copyOf(dir string) string {
 	return ""
 }
 
-// unitOf returns the unit of a copy. The hash comes before the place, since several units may share one .terragrunt-cache.
+// unitOf returns the directory of the unit to which the copy at top belongs, or "". That is the directory whose path has the hash in the
+// name of top's parent. unitOf tries the directory above the download directory and pwd, and then searches their checkouts and workspace.
+// Only then does it assume the directory above a .terragrunt-cache, since several units may share one. In any other download directory, it
+// searches the other worktrees last.
 func unitOf(top, workspace, pwd string) string {
 	hash := filepath.Base(filepath.Dir(top))
 	downloads := filepath.Dir(filepath.Dir(top))
@@ -99,7 +105,8 @@ func otherWorktrees(workspace string) (dirs []string) {
 	return dirs
 }
 
-// linksOf returns the directories of a path that are reached through a symbolic link, by their real paths.
+// linksOf returns the directories at or above pwd that are reached through a symbolic link. The keys are their real paths, and the values
+// their paths as pwd spells them.
 func linksOf(pwd string) map[string]string {
 	links := map[string]string{}
 	for dir := filepath.Clean(pwd); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -110,7 +117,8 @@ func linksOf(pwd string) map[string]string {
 	return links
 }
 
-// spellings returns the paths that Terragrunt may have hashed for a real directory.
+// spellings returns the paths that Terragrunt may have hashed for the real directory dir: dir itself, and its path through each link of
+// linksOf that leads to it.
 func spellings(dir string, links map[string]string) []string {
 	all := []string{dir}
 	for real, spelled := range links {
@@ -121,8 +129,9 @@ func spellings(dir string, links map[string]string) []string {
 	return all
 }
 
-// search returns the unit of a checkout that matches. Terragrunt runs several commands in each unit, and each would walk the whole
-// repository, so the units of the last walk are tried first. Only one path has the hash, so an outdated list cannot give a wrong answer.
+// search returns the directory of the unit in checkout for which matches is true, or "". Terragrunt runs several commands in each unit, and
+// each would walk the whole repository. So search saves the units of a successful walk, and tries them first the next time. Only one path
+// has the hash, so an outdated list cannot give a wrong answer.
 func search(checkout, downloads string, matches func(dir string) bool) string {
 	if checkout == "" {
 		return ""
@@ -142,6 +151,7 @@ func search(checkout, downloads string, matches func(dir string) bool) string {
 	return units[i]
 }
 
+// isStillUnit reports whether dir has a unit's configuration file, and its path has no symbolic link.
 func isStillUnit(dir string) bool {
 	entries, _ := os.ReadDir(dir)
 	return slices.ContainsFunc(entries, isUnitFile) && fsutil.RealPath(dir) == dir
@@ -149,6 +159,8 @@ func isStillUnit(dir string) bool {
 
 func isUnitFile(entry fs.DirEntry) bool { return !entry.IsDir() && filekind.IsUnitFile(entry.Name()) }
 
+// unitsIn returns the directories of checkout that have a unit's configuration file. It does not enter downloads, .git, .terraform,
+// .terragrunt-cache or node_modules.
 func unitsIn(checkout, downloads string) (units []string) {
 	_ = filepath.WalkDir(checkout, func(file string, entry fs.DirEntry, err error) error {
 		switch {

@@ -16,12 +16,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-// ErrSwitchedRef stops a plan with a commit that may lack what the directory has applied from another source. The plan would destroy that.
+// ErrSwitchedRef fails a plan whose locked commit may lack what the directory has applied from another source. The plan would destroy that.
 var ErrSwitchedRef = errors.New("a call has switched to a Git branch whose locked commit may be older than what it has applied")
 
 // Call is a call of a remote module, the source of a unit, or the template of a generated directory.
 type Call struct {
-	Dir        string // whose record counts
+	Dir        string // the directory whose record has the call's version
 	Source     module.Source
 	IsTemplate bool
 	// IsStateless marks a call in the tests of a module, which can destroy nothing, and cannot download the tip.
@@ -32,7 +32,7 @@ type Call struct {
 	IsInUnit   bool
 }
 
-// Need returns what a former providers.json is asked about the call.
+// Need returns the call as a requirement that can be looked up in a providers.json of the former format.
 func (c Call) Need() former.Need {
 	return former.Need{
 		Kind: pin.Module, Source: c.Source.Package,
@@ -40,6 +40,7 @@ func (c Call) Need() former.Need {
 	}
 }
 
+// blocksIn returns the blocks of record that have the call's source, whether they are current or not.
 func (c Call) blocksIn(record *tfversions.Record) tfversions.Blocks {
 	return record.All().Of(c.Source.Package)
 }
@@ -50,7 +51,12 @@ func (r *Reader) IsRecorded(c Call) bool {
 	return slices.ContainsFunc(c.blocksIn(record), tfversions.Block.IsCurrent)
 }
 
-// Package returns the package for a call outside registries. Both results are nil if it is not locked.
+// Package returns the mirror's package for a call outside registries. For a Git ref that can move, the commit is the first of these: that
+// of the directory's current block; the ref's plain package, if it serves all callers; the only commit, for a call in a test; the commit
+// that the lock target would keep for a moved call.
+//
+// Both results are nil if the call is not locked. If the mirror lacks the directory's commit, the error is the reason for its refusal, or
+// ErrLacking.
 func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	source := c.Source.Package
 	plain, commits := r.packageOf(source, ""), r.commitsOf(source)
@@ -83,15 +89,17 @@ func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	return nil, cmp.Or(refusal(module.AtCommit(source, commit)), refusal(source), r.Lacking(source, commit))
 }
 
-// isForAllCallers reports whether the package with the plain name of a ref also serves a directory without a block. A hand-written entry
-// is for the calls that locking cannot read, and a tag has one commit. A former providers.json has no file for a copy to take along.
+// isForAllCallers reports whether the mirror's package with the plain name of a ref may serve a directory that has no block for it. That
+// holds for a tag with only one locked commit, and for a hand-written entry, which is meant for the calls that the lock target cannot read.
+// With a providers.json of the former format, it also holds outside the checkout, because a copied directory had no file to take along.
 func (r *Reader) isForAllCallers(c Call) bool {
 	isTag := !c.Source.LooksLikeBranch() && len(r.commitsOf(c.Source.Package)) == 1
 	return isTag || !r.mirror.IsOnlyGathered(c.Source.Package, "") || r.IsFormer() && !r.canAsk(c.Dir)
 }
 
-// broughtCommit returns the commit that the next lock would give a call without a current block, because the call has moved.
-// It returns "" if the call would get the tip, which only the tool can download.
+// broughtCommit returns the commit that the lock target would give a call without a current block, because the call has moved and brings
+// its commit along. It returns "" if the call would get the branch's latest commit, which only Terraform can download, or if the lock
+// target does not read the directory.
 func (r *Reader) broughtCommit(c Call) (string, error) {
 	if !r.canAsk(c.Dir) {
 		return "", nil
@@ -104,6 +112,7 @@ func (r *Reader) broughtCommit(c Call) (string, error) {
 	return commit, err
 }
 
+// commitsOf returns the distinct commits that the mirror has of a Git ref.
 func (r *Reader) commitsOf(branch string) (commits []string) {
 	for _, pkg := range r.mirror.Modules {
 		if module.WithoutCommit(pkg.Source) == branch && !slices.Contains(commits, pkg.Package.Commit) {
@@ -113,9 +122,12 @@ func (r *Reader) commitsOf(branch string) (commits []string) {
 	return commits
 }
 
-// CheckBranches judges the calls of a directory that get a commit without a block of their own. For example, dev has applied ref=work,
-// and returns to ref=main, which another call of dev follows. The locked commit of main may lack the merged work, and only locking gives
-// dev the tip. So that stops a command that plans. For any other such call, the result is a warning.
+// CheckBranches checks the calls that follow a Git branch of which the mirror has a commit. If plans is true, it returns ErrSwitchedRef for
+// a call that has switched to the branch. For example, dev has applied ref=work, and returns to ref=main, which another call of dev
+// follows. The locked commit of main may lack the merged work, and only the lock target gives dev the latest commit.
+//
+// Otherwise it returns a warning for the calls that get a commit although their directory has no block for it, and no hand-written entry
+// covers them. If no commit can be selected for such a call, it returns ErrUnrecorded.
 func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ error) {
 	var lines []string
 	for _, c := range calls {
@@ -145,8 +157,9 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 	return fmt.Sprintf("%s.\n%s\n%s", strings.Join(lines, ".\n"), HowToRecord(), AfterLocking()), nil
 }
 
-// hasSwitched reports whether the next lock would give a call the tip, while it may get the commit of its directory, of its stack or of a
-// hand-written entry until then. That is slow to ask, so the record is looked at first.
+// hasSwitched reports whether the lock target would give a call the branch's latest commit, while until then the call may get an older one:
+// that of its directory, of its stack or of a hand-written entry. The forecast is slow, so hasSwitched asks for it only if the record
+// suggests a switch. calls are all calls of the directory.
 func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
 	gainsCall := func(b tfversions.Block) bool {
@@ -177,7 +190,7 @@ func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	return slices.Contains(f.NeedsTip, c.Source.Package)
 }
 
-// HowToRecord follows a warning about a missing block.
+// HowToRecord returns the advice to run the lock target, which follows a warning about a missing block.
 func HowToRecord() string {
 	return "Unless a directive excludes the directory, run: " + hub.LockCommand()
 }

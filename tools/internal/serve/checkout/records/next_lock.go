@@ -19,28 +19,31 @@ var (
 	ErrLacking    = errors.New("the mirror lacks a version that the directory has")
 )
 
-// Forecast is what the next lock would do for a directory.
+// Forecast is what the next run of the lock target would do for a directory.
 type Forecast struct {
-	IsCovered   bool               // locking reads the directory
+	IsCovered   bool               // the lock target reads the directory
 	Record      *tfversions.Record // that it would write, without the calls for which it has to ask a server
-	NeedsTip    []string           // the branches of which the directory would get the tip
+	NeedsTip    []string           // the branches of which the directory would get the latest commit
 	Installed   tfversions.Blocks  // the versions of registry modules that it would keep, because init has installed them
 	InUse       tfversions.Blocks  // the current blocks of all directories
-	UnclearMove error              // with which it would ask whether the directory is one that is gone
-	Deleted     error              // with which it would refuse to replace a deleted versions file
+	UnclearMove error              // the error with which it would ask whether the directory was renamed
+	Deleted     error              // the error with which it would refuse to replace a deleted locked.tfversions
 
 	OldestInUse func(pin.Requirement) string // see pin.OldestInUse; may be nil
 }
 
-// AfterLocking ends the advice on how to lock something. A command or a shell keeps the mirror with which it has started.
+// AfterLocking returns the sentence that ends the advice to run the lock target: to run with_mirror, or the short command, again. A command
+// or a shell keeps the mirror with which it has started.
 func AfterLocking() string {
 	return hub.Either("Then run with_mirror again. A shell that it has set up keeps the old versions until you run the eval line again.",
 		"Then run your command again.")
 }
 
+// canAsk reports whether a forecast can be made for dir: there is a checkout, and dir is known and inside it.
 func (r *Reader) canAsk(dir string) bool { return r.NextLock != nil && filepath.IsLocal(dir) }
 
-// IsCovered reports whether locking reads a directory. In doubt it does.
+// IsCovered reports whether the lock target reads a directory, which a directive may exclude. It also returns true if there is no forecast,
+// as outside the checkout or after an error.
 func (r *Reader) IsCovered(dir string) bool {
 	if !r.canAsk(dir) {
 		return true
@@ -49,8 +52,8 @@ func (r *Reader) IsCovered(dir string) bool {
 	return f.IsCovered || err != nil
 }
 
-// WithoutUnused returns those of some versions that a directory or a hand-written entry has. It returns all of them if none is in use, or
-// if there is no checkout to tell. dir may lie outside the checkout.
+// WithoutUnused returns those of the versions of source that some directory, or a hand-written module entry, uses. It returns all versions
+// if no directory uses any of them, or if there is no checkout. dir may lie outside the checkout.
 func (r *Reader) WithoutUnused(dir, source string, versions []string) []string {
 	if r.NextLock == nil {
 		return versions
@@ -70,7 +73,7 @@ func (r *Reader) WithoutUnused(dir, source string, versions []string) []string {
 	return slices.DeleteFunc(slices.Clone(versions), func(v string) bool { return !slices.Contains(used, v) })
 }
 
-// Question is about a requirement without a block.
+// Question asks for the version of a requirement for which the directory's record has no block.
 type Question struct {
 	Dir, Source string
 	Required    pin.Requirement                            // zero for a Git ref
@@ -78,8 +81,14 @@ type Question struct {
 	Find        func(*tfversions.Record) tfversions.Blocks // returns the requirement's block
 }
 
-// Ask returns the version that the next lock would select. The newest in the mirror will not do: only dev may have tried it, or it may have
-// been rolled back. If locking does not see the requirement, the result is empty, and inUse has the fitting versions that directories use.
+// Ask returns the version that the next run of the lock target would select for a requirement without a block. The newest one in the mirror
+// will not do: only dev may have tried it, or it may have been rolled back.
+//
+// If the lock target does not see the requirement, version is empty, and inUse has the candidates: the oldest version in use for the same
+// constraint, or else the fitting versions that directories use, or else all fitting ones.
+//
+// Ask returns ErrUnrecorded if the forecast fails, if the directory may have been renamed, and if OnlyLocked forbids a choice between
+// versions. Without a checkout to ask, it returns that error too, unless only one version fits or providers.json has the former format.
 func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 	refuse := func(reason string) (string, []string, error) {
 		return "", nil, fmt.Errorf("%w: %s has no block for %s, and the mirror has %s.\n%s",
@@ -118,7 +127,8 @@ func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 	return "", inUse, nil
 }
 
-// WouldKeep reports whether the first lock of a directory would take a provider's version from its untracked .terraform.lock.hcl.
+// WouldKeep reports whether the lock target, when it first locks dir, would keep this version of a provider from the untracked
+// .terraform.lock.hcl. It returns true if the forecast fails, and false if there is no checkout to ask.
 func (r *Reader) WouldKeep(dir, source, version string) bool {
 	if !r.canAsk(dir) {
 		return false
@@ -128,7 +138,8 @@ func (r *Reader) WouldKeep(dir, source, version string) bool {
 	return err != nil || f.IsCovered && (len(found) == 0 || slices.Contains(found, version))
 }
 
-// WouldKeepModule is WouldKeep for the version of a module that init has installed.
+// WouldKeepModule reports whether the lock target would keep this version of a registry module for dir, because init has installed it
+// there. It returns true if the forecast fails, and false if there is no checkout to ask.
 func (r *Reader) WouldKeepModule(dir, source, version string) bool {
 	if !r.canAsk(dir) {
 		return false
@@ -137,7 +148,7 @@ func (r *Reader) WouldKeepModule(dir, source, version string) bool {
 	return err != nil || slices.Contains(f.Installed.Of(source).Versions(), version)
 }
 
-// Lacking returns ErrLacking for a version or a commit.
+// Lacking returns ErrLacking for a version or a commit of source, with the advice to run the lock target.
 func (r *Reader) Lacking(source, version string) error {
 	return fmt.Errorf("%w: %s %s.\nTo verify it and add it to the mirror, run: %s\n%s",
 		ErrLacking, r.show(source), version, hub.LockCommand(), AfterLocking())

@@ -9,7 +9,8 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
-// Serves reports whether a mirror from before the present lock file has the package that a block stands for now.
+// Serves reports whether the reader's mirror, which is older than the lock file now, can still serve a block. The mirror must have the
+// block's version, and its package must have the checksum that now records.
 func (r *Reader) Serves(b tfversions.Block, now staleness.Lockfile) bool {
 	if b.Kind != fact.OfProvider {
 		pkg := r.packageOf(b.Source, b.Version)

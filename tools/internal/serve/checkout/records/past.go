@@ -7,8 +7,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfversions"
 )
 
-// CheckNotDeleted returns the error with which the lock target refuses a directory whose versions file was deleted, as by a generator.
-// Asking the lock target is slow, so Git is asked first.
+// CheckNotDeleted returns the error with which the lock target would refuse dir, because its locked.tfversions was deleted, as by a
+// generator. The forecast is slow, so CheckNotDeleted asks for it only if dir has no record and Git shows a deleted file.
 func (r *Reader) CheckNotDeleted(ctx context.Context, dir string) error {
 	if r.mirror.MirrorJSON == "" || !r.canAsk(dir) {
 		return nil
@@ -20,8 +20,8 @@ func (r *Reader) CheckNotDeleted(ctx context.Context, dir string) error {
 	return f.Deleted
 }
 
-// PlaceOf returns where a block can be added to the record of a directory. isKnown is false if locking would not read that block, or if
-// the versions are still in a former providers.json, which a new file would hide.
+// PlaceOf returns where a block can be added to the record of a directory. isKnown is false if the lock target would not read that block,
+// or if the versions are still in a providers.json of the former format, which a new file would hide.
 func (r *Reader) PlaceOf(dir string) (p tfversions.Place, isKnown bool) {
 	if r.checkout.Dir == "" || dir == "" || r.mirror.MirrorJSON == "" || r.IsFormer() || !r.IsCovered(dir) {
 		return p, false
@@ -30,7 +30,8 @@ func (r *Reader) PlaceOf(dir string) (p tfversions.Place, isKnown bool) {
 	return p, err == nil
 }
 
-// LastVersion is tfversions.Checkout.LastVersion for a directory whose place is known.
+// LastVersion returns the version of a provider that the directory has had last, as tfversions.Checkout.LastVersion finds it. Call it only
+// if PlaceOf knows the directory's place.
 func (r *Reader) LastVersion(ctx context.Context, dir string, a provider.Address) string {
 	return r.checkout.LastVersion(ctx, dir, a)
 }

@@ -26,9 +26,9 @@ import (
 // Reader serves one command, and reads each file once. Directories are relative to the workspace, and may lie outside it. The empty
 // name stands for an unknown directory.
 type Reader struct {
-	// NextLock returns what the next lock would do for a directory. It reads the whole checkout, and is nil if there is none.
+	// NextLock returns what the lock target would do next for a directory. It reads the whole checkout, and is nil if there is none.
 	NextLock func(dir string) (Forecast, error)
-	// OnlyLocked refuses a version that the next lock has yet to record.
+	// OnlyLocked refuses a version that the lock target has yet to record.
 	OnlyLocked bool
 
 	mirror    stage.Mirror
@@ -39,7 +39,8 @@ type Reader struct {
 	forecasts func(dir string) (Forecast, error)
 }
 
-// New returns a Reader that gets the stored record of a directory from a function. If that is nil, no directory has one.
+// New returns a Reader that gets the stored record of a directory from read, which it calls once for each directory. If read is nil, no
+// directory has a stored record.
 func New(mirror stage.Mirror, tool provider.Tool, read func(dir string) (*tfversions.Record, error)) *Reader {
 	r := &Reader{mirror: mirror, tool: tool}
 	r.read = once.Each(func(dir string) (*tfversions.Record, error) {
@@ -53,7 +54,8 @@ func New(mirror stage.Mirror, tool provider.Tool, read func(dir string) (*tfvers
 	return r
 }
 
-// In returns the Reader of a checkout.
+// In returns a Reader for the locked.tfversions files of a checkout. If checkout is empty, no directory has a stored record. In a link tree
+// of Bazel, the top file is the mirror's copy of it.
 func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
 	if checkout == "" {
 		return New(mirror, tool, nil)
@@ -67,13 +69,14 @@ func In(checkout string, mirror stage.Mirror, tool provider.Tool) *Reader {
 	return r
 }
 
-// Check returns why the file of a directory cannot be used, such as a merge conflict.
+// Check returns why the locked.tfversions of a directory cannot be used, such as a merge conflict. A missing file is no error.
 func (r *Reader) Check(dir string) error {
 	_, err := r.read(dir)
 	return err
 }
 
-// Of returns the record of a directory, or nil. Only a former providers.json needs to be told the requirements in question.
+// Of returns the record of a directory from its locked.tfversions. If there is none, or isIgnored rejects it, Of derives a record for needs
+// from a providers.json of the former format. Otherwise it returns nil.
 func (r *Reader) Of(dir string, needs ...former.Need) (*tfversions.Record, error) {
 	record, err := r.read(dir)
 	if record != nil && !r.isIgnored(dir, record) || err != nil {
@@ -89,8 +92,9 @@ func (r *Reader) Of(dir string, needs ...former.Need) (*tfversions.Record, error
 	return index.Record(dir, needs...), nil
 }
 
-// isIgnored is true for a file that locking does not maintain, as in an excluded directory. Asking is slow, so such a file counts for as
-// long as the mirror has all of its packages.
+// isIgnored reports whether a record should be disregarded: the lock target does not read its directory, as after an exclusion, and the
+// mirror lacks one of its current versions. The forecast is slow, so such a record is used for as long as the mirror has all of its
+// packages.
 func (r *Reader) isIgnored(dir string, record *tfversions.Record) bool {
 	isLacking := func(b tfversions.Block) bool { return b.IsCurrent() && !r.hasEntry(b) }
 	return r.canAsk(dir) && slices.ContainsFunc(record.Parts(), isLacking) && !r.IsCovered(dir)
@@ -107,7 +111,8 @@ func (r *Reader) hasEntry(b tfversions.Block) bool {
 	return r.packageOf(b.Source, b.Version) != nil || slices.ContainsFunc(r.mirror.RefusedModules, isRefused)
 }
 
-// packageOf returns that of a module's block, or nil. The commit of a Git ref has either the ref's own name or one with a locked_commit.
+// packageOf returns the mirror's module with this source and version, or nil. For a Git ref, version is a commit, and the package may have
+// the ref's plain name or a name with a locked_commit. An empty version finds only the package that is named exactly source.
 func (r *Reader) packageOf(source, version string) *stage.RemoteModule {
 	for i, pkg := range r.mirror.Modules {
 		isCommit := pkg.Version == "" && version != "" && pkg.Package.Commit == version
@@ -118,9 +123,10 @@ func (r *Reader) packageOf(source, version string) *stage.RemoteModule {
 	return nil
 }
 
-// IsFormer reports whether an earlier release has written providers.json.
+// IsFormer reports whether providers.json has the former format, in which an earlier release has stored the versions of directories.
 func (r *Reader) IsFormer() bool { return len(r.mirror.Former) > 0 }
 
+// indexFormer parses the providers.json of the former format, and returns an index from which the record of any directory can be derived.
 func (r *Reader) indexFormer() (*former.Index, error) {
 	file, err := mirrorjson.Parse(r.mirror.Former)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // dev applies ref=feature without locking it, and returns to ref=main after the merge. Its record has not changed, so it gets the commit of
 // main from before the merge, and a plan would destroy the feature. Only the copy of the trial shows that, until it is replaced.
 
-// ErrBehindTrial stops a plan after such a return.
+// ErrBehindTrial fails a plan after such a return.
 var ErrBehindTrial = errors.New("the locked commit is older than the code that this directory has tried from another ref")
 
 const tipTimeout = 20 * time.Second
@@ -29,8 +29,9 @@ const tipTimeout = 20 * time.Second
 // unanswered follows a commit in the file of trials while the server has not said whether that commit is the tip.
 const unanswered = "?"
 
-// NoteTrial comes before a locked package replaces a Git clone of another ref. If the package is behind that clone, it calls NoteReturn.
-// The clone must be that of a Git source: the .git of an archive could configure commands.
+// NoteTrial must be called before the locked package pkg replaces clone, a Git clone of another ref. If pkg follows a branch, and its
+// commit is an ancestor of the clone's HEAD other than HEAD itself, NoteTrial calls NoteReturn. Otherwise it does nothing. The clone must
+// be that of a Git source, because the .git of an archive could configure commands.
 func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.RemoteModule) error {
 	if _, isBranch := r.branchOf(pkg); !isBranch || !fsutil.Exists(filepath.Join(clone, ".git")) {
 		return nil
@@ -43,8 +44,9 @@ func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.Re
 	return r.NoteReturn(ctx, file, pkg)
 }
 
-// NoteReturn is for a directory that comes from another ref. It adds the locked commit to a file, by its branch, unless the branch is still
-// at that commit. Then the trial has not been merged, and the plain tool would drop it too.
+// NoteReturn is for a directory that returns from another ref to the branch of pkg. It asks the server for the branch's latest commit.
+// Unless that is the locked commit, it records the locked commit in file, so that CheckTrials fails. If the branch has not moved, the trial
+// has not been merged, and plain Terraform would drop it too. NoteReturn does nothing for a package that follows no branch.
 func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteModule) error {
 	if _, isBranch := r.branchOf(pkg); !isBranch {
 		return nil
@@ -54,7 +56,9 @@ func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteMo
 	return r.askAboutTrial(ctx, file, trials, pkg)
 }
 
-// askAboutTrial updates the entry of a package in trials, and in their file. An entry that the server has confirmed before stays.
+// askAboutTrial asks the server for the latest commit of pkg's branch, and updates trials and file. If the branch has moved, it records the
+// locked commit. Without an answer, it records that commit with the mark unanswered. If the branch has not moved, it removes such a marked
+// entry. It does not ask again about an entry that the server has confirmed.
 func (r *Reader) askAboutTrial(ctx context.Context, file string, trials map[string]string, pkg stage.RemoteModule) error {
 	branch, commit := module.WithoutCommit(pkg.Source), pkg.Package.Commit
 	if trials[branch] == commit {
@@ -75,13 +79,15 @@ func (r *Reader) askAboutTrial(ctx context.Context, file string, trials map[stri
 	return fsutil.SavePublicJSON(file, trials)
 }
 
+// branchOf returns the source of a package without its locked commit, and whether that source is a Git ref that looks like a branch.
 func (r *Reader) branchOf(pkg stage.RemoteModule) (_ module.Source, isBranch bool) {
 	source, _ := module.ParseSource(module.WithoutCommit(pkg.Source), r.tool)
 	return source, pkg.Package.Commit != "" && source.LooksLikeBranch()
 }
 
-// Tip asks the server for the latest commit of a package's branch. The result is empty if there is no answer, or no branch. Git runs in
-// dir, which must be writable. It ignores the checkout around dir, whose settings may have the token of a CI job.
+// Tip asks the server, with `git ls-remote`, for the latest commit of a package's branch. It returns "" if the package follows no branch,
+// or if there is no answer within 20 seconds. Git runs in dir, which must be writable. It ignores the checkout around dir, whose settings
+// may have the token of a CI job.
 func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) string {
 	source, isBranch := r.branchOf(pkg)
 	if !isBranch {
@@ -99,7 +105,9 @@ func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) st
 	return tip
 }
 
-// CheckTrials returns ErrBehindTrial if a call still has a commit that NoteTrial has added to a file.
+// CheckTrials returns ErrBehindTrial if one of the calls still gets the commit that NoteReturn has recorded in file. For an entry that the
+// server has not answered yet, it asks again, and accepts the call if the branch has not moved. The error says how to upgrade the branch,
+// and how to drop the trial.
 func (r *Reader) CheckTrials(ctx context.Context, file string, calls []Call) error {
 	var trials map[string]string
 	fsutil.LoadJSON(file, &trials)

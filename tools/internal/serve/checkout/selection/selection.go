@@ -36,7 +36,7 @@ type Factors struct {
 	IsUpgrade bool   // the command is init -upgrade or get -update
 }
 
-// Owner says whose a lock file is.
+// Owner says whether a .terraform.lock.hcl belongs to the user, or is only a cache.
 type Owner int
 
 // The values of Owner.
@@ -78,6 +78,10 @@ type Choice struct {
 }
 
 // Select returns the version of a requirement. Fetching, linking, refreshing and advice all use this result.
+//
+// The present version stays if its .terraform.lock.hcl is the user's, or may be the user's and OverrulesFile is false. It also stays if the
+// directory's targets disagree, or if nothing is locked for the directory and the mirror has that allowed version. In all other cases, the
+// result is that of Fresh. An upgrade ignores the present version, except as upgradeUsersFile says.
 func Select(f Factors) Choice {
 	fresh := Fresh(f)
 	switch {
@@ -93,14 +97,16 @@ func Select(f Factors) Choice {
 	return fresh
 }
 
-// OverrulesFile reports whether locked.tfversions wins over a lock file about which Git gives no answer. If that file were committed, the
-// two would agree, so it is most likely left over from before an upgrade.
+// OverrulesFile reports whether locked.tfversions wins over a .terraform.lock.hcl that has another version, and of which Git cannot say
+// whether it is committed. If that file were committed, the two would agree, so it is most likely left over from before an upgrade.
 func (f Factors) OverrulesFile() bool {
 	fresh := Fresh(f)
 	return f.Owner == Unknown && f.HasBlock && fresh.Reason == Locked && f.Present != "" && f.Present != fresh.Version
 }
 
-// upgradeUsersFile selects for init -upgrade. If prod commits 1.0.0 while dev tries 1.1.0, the newest version in the mirror is dev's.
+// upgradeUsersFile returns the version that init -upgrade writes into the user's .terraform.lock.hcl: the directory's locked version, or
+// else the present one if it is allowed and mirrored, or else that of Fresh. It does not prefer the newest version in the mirror, because
+// if prod commits 1.0.0 while dev tries 1.1.0, the newest is dev's.
 func upgradeUsersFile(f Factors) Choice {
 	switch {
 	case len(f.Locked) == 1:
@@ -111,7 +117,9 @@ func upgradeUsersFile(f Factors) Choice {
 	return Fresh(f)
 }
 
-// Fresh returns what the directory would get without a lock file or a copy.
+// Fresh returns what the directory would get without its own .terraform.lock.hcl or an installed module. That is the first of these: the
+// version that the unit's source commits; the locked version; if several are locked, the newest allowed one; f.Matching; the newest allowed
+// hand-written one; the newest allowed one in the mirror.
 func Fresh(f Factors) Choice {
 	newest := f.Required.Newest(f.Mirrored)
 	switch {
@@ -130,10 +138,12 @@ func (f Factors) Allowed() []string {
 	return slices.DeleteFunc(slices.Clone(f.Mirrored), func(version string) bool { return !f.Required.Allows(version) })
 }
 
-// IsGuess reports whether a choice was one of several, among which the lock could not decide.
+// IsGuess reports whether c was selected although no version is locked for the directory, and the mirror has several allowed ones.
 func (f Factors) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
 
-// Departure returns the version that a new checkout would get, if a choice may be another one only because of the directory's past.
+// Departure returns the version that a new checkout would get, and whether c differs from it only because of what the directory already
+// has. That can happen if c was retained, or if Git cannot say whose the .terraform.lock.hcl is while a version is locked. In other cases
+// it returns "" and false.
 func (f Factors) Departure(c Choice) (version string, departs bool) {
 	fresh := Fresh(f)
 	isOverruled := f.Owner == Unknown && fresh.Reason == Locked

@@ -16,8 +16,9 @@ import (
 // The record of mirror_json keeps the versions, but only the lockfile has their checksums.
 var ErrLockfileDeleted = errors.New("MODULE.bazel.lock was deleted or emptied, and lacks checksums or other entries of HEAD")
 
-// CheckLockfile returns ErrLockfileDeleted until the user has restored the lockfile, or has run the lock target. Bazel empties that file
-// without a message, so this may be the user's first sign. executable is that of the Bazel target that has started the command.
+// CheckLockfile returns ErrLockfileDeleted if MODULE.bazel.lock was deleted or emptied, until the user has restored it or has run the lock
+// target. Bazel empties that file without a message, so this may be the user's first sign. executable is that of the Bazel target that has
+// started the command.
 func CheckLockfile(ctx context.Context, executable, workspace string) error {
 	if !lockfile.WasDeleted(ctx, executable, filepath.Join(workspace, bazelLockfile)) {
 		return nil

@@ -36,7 +36,7 @@ var ErrStale = errors.New("the mirror of this shell is outdated")
 // ErrStaleBundle is ErrStale for a bundle, which cannot renew itself.
 var ErrStaleBundle = errors.New("the bundle was exported with other locked versions")
 
-// Baseline is what a checkout has locked. The zero value accepts every checkout.
+// Baseline has digests of what a checkout locked when a shell was set up, or a bundle was exported. The zero value accepts every checkout.
 type Baseline struct {
 	Workspace  string `json:"workspace"`        // the checkout that set the shell up
 	Extension  string `json:"extension"`        // whose facts count
@@ -48,7 +48,7 @@ type Baseline struct {
 	IsShortCommand bool `json:"short_command,omitempty"` // a short command has taken it, so Advice needs no Bazel
 }
 
-// File is MODULE.bazel.lock or a mirror_json.
+// File has the digests of MODULE.bazel.lock or of a mirror_json.
 type File struct {
 	Name    string `json:"name"`    // relative to the checkout
 	Bytes   string `json:"bytes"`   // a digest, which spares parsing an unchanged file
@@ -57,10 +57,11 @@ type File struct {
 	Releases string `json:"releases,omitempty"` // a digest of its facts about Terraform and OpenTofu themselves
 }
 
-// Names returns the files that Take reads.
+// Names returns the files that Take reads: MODULE.bazel.lock, and then the mirror_json files.
 func Names(mirrorJSON []string) []string { return slices.Concat([]string{bazelLockfile}, mirrorJSON) }
 
-// Take records the facts of an extension, and the mirror_json files.
+// Take returns the Baseline of a workspace: digests of the extension's facts in MODULE.bazel.lock, and of the mirror_json files. A missing
+// file is no error.
 func Take(workspace, extension string, mirrorJSON []string) (Baseline, error) {
 	r := Baseline{Workspace: workspace, Extension: extension}
 	for _, name := range Names(mirrorJSON) {
@@ -73,8 +74,11 @@ func Take(workspace, extension string, mirrorJSON []string) (Baseline, error) {
 	return r, nil
 }
 
-// Check returns ErrStale, with the line that renews the shell, if a checkout locks something else than the record. The checkout
-// that set the shell up stands in for an empty name, and for a Bazel workspace that locks nothing with these rules.
+// Check returns ErrStale, or ErrStaleBundle for a bundle, with advice, if checkout locks something else than the baseline. Changes of
+// formatting and of other extensions do not matter.
+//
+// If checkout is empty or locks nothing with these rules, Check looks at the checkout that has set the shell up instead. If that locks
+// nothing either, a shell passes.
 func (r Baseline) Check(checkout string) error {
 	checkout = cmp.Or(checkout, r.Workspace)
 	var changed string
@@ -113,7 +117,7 @@ func (r Baseline) Check(checkout string) error {
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }
 
-// Again returns the record of the same files as they are now.
+// Again returns a copy of the baseline with the digests that its files have now in r.Workspace.
 func (r Baseline) Again() (_ Baseline, err error) {
 	r.Files = slices.Clone(r.Files)
 	for i := 0; i < len(r.Files) && err == nil; i++ {
@@ -122,8 +126,8 @@ func (r Baseline) Again() (_ Baseline, err error) {
 	return r, err
 }
 
-// HasPackagesOf reports whether a result of Again locks what the earlier record has. If the facts may be unreadable, they count only
-// where no mirror_json names the packages.
+// HasPackagesOf reports whether r, a result of Again, locks the same as earlier. With mayBeUnreadable, it ignores a change of
+// MODULE.bazel.lock if some mirror_json has entries, since those name the packages.
 func (r Baseline) HasPackagesOf(earlier Baseline, mayBeUnreadable bool) bool {
 	hasEntries := slices.ContainsFunc(r.Files, func(f File) bool { return f.Name != bazelLockfile && f.Content != "" })
 	return slices.EqualFunc(r.Files, earlier.Files, func(now, then File) bool {
@@ -131,7 +135,8 @@ func (r Baseline) HasPackagesOf(earlier Baseline, mayBeUnreadable bool) bool {
 	})
 }
 
-// HasSameReleases reports whether a checkout still locks the recorded releases of Terraform or OpenTofu.
+// HasSameReleases reports whether checkout locks the same releases of Terraform and OpenTofu as the baseline. It is false if a file cannot
+// be read.
 func (r Baseline) HasSameReleases(checkout string) bool {
 	return !slices.ContainsFunc(r.Files, func(recorded File) bool {
 		file, err := r.reread(checkout, recorded)
@@ -139,7 +144,8 @@ func (r Baseline) HasSameReleases(checkout string) bool {
 	})
 }
 
-// FindUnreadable returns a file that keeps Bazel from answering, because it has a merge conflict or is cut off.
+// FindUnreadable returns the name of a file in r.Workspace that keeps Bazel from answering: one with a merge conflict, or a
+// MODULE.bazel.lock that is not valid JSON. It returns "" if there is none.
 func (r Baseline) FindUnreadable() string {
 	if name := r.FindConflict(r.Workspace); name != "" {
 		return name
@@ -151,7 +157,8 @@ func (r Baseline) FindUnreadable() string {
 	return ""
 }
 
-// LocksNothing reports whether a checkout has neither facts nor entries, as before its first lock.
+// LocksNothing reports whether checkout has neither facts nor entries, as before the lock target first runs. It is false for the zero
+// Baseline, and if a file cannot be read.
 func (r Baseline) LocksNothing(checkout string) bool {
 	for _, recorded := range r.Files {
 		if file, err := r.reread(checkout, recorded); err != nil || file.Content != "" {
@@ -161,7 +168,8 @@ func (r Baseline) LocksNothing(checkout string) bool {
 	return len(r.Files) > 0
 }
 
-// FindConflict returns a file whose conflict markers keep with_mirror from starting.
+// FindConflict returns the name of the first of the baseline's files, or MODULE.bazel, that has conflict markers in checkout, or "". Such a
+// file keeps with_mirror from starting.
 func (r Baseline) FindConflict(checkout string) string {
 	for _, file := range slices.Concat(r.Files, []File{{Name: "MODULE.bazel"}}) {
 		if text, _ := os.ReadFile(filepath.Join(checkout, file.Name)); git.FindConflict(text) != nil {
@@ -171,7 +179,8 @@ func (r Baseline) FindConflict(checkout string) string {
 	return ""
 }
 
-// Advice says how to renew the shell in a checkout.
+// Advice returns the text that tells the user how to update a shell in checkout, with the eval line. For a bundle, it says how to export it
+// again.
 func (r Baseline) Advice(checkout string) string {
 	run := strings.TrimSpace("bazel run "+r.Flags) + " "
 	if r.IsBundle {
@@ -188,7 +197,8 @@ func (r Baseline) Advice(checkout string) string {
 		cmp.Or(checkout, "the workspace"), command)
 }
 
-// reread returns a file as a checkout has it. A missing file locks nothing.
+// reread returns the digests of a file as checkout has it now. If its bytes are unchanged, it returns recorded without parsing. A missing
+// file locks nothing. For a file that cannot be parsed, the digest of its bytes stands for its content.
 func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	path := filepath.Join(checkout, recorded.Name)
 	if recorded.Bytes != "" {
@@ -215,6 +225,9 @@ func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	return file, nil
 }
 
+// digestFacts returns a digest of the extension's facts in the text of MODULE.bazel.lock, and a digest of only those about Terraform and
+// OpenTofu themselves. Either is empty if there are no such facts. It ignores the marks of unresolved entries, and the facts of stack
+// files.
 func digestFacts(text []byte, extension string) (content, releases string, _ error) {
 	id, err := lockfile.ParseID(extension)
 	if err != nil {
@@ -239,6 +252,8 @@ func digestFacts(text []byte, extension string) (content, releases string, _ err
 	return content, digest.Of(facts), nil
 }
 
+// digestEntries returns a digest of the entries in the text of a mirror_json, which does not depend on its formatting. It returns "" for an
+// empty list.
 func digestEntries(text []byte) (string, error) {
 	var entries []any
 	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &entries); err != nil || len(entries) == 0 {

@@ -9,10 +9,10 @@ import (
 	"rules_tf_mirror/tools/internal/serve/printer"
 )
 
-// Forecast returns what a command is about to ask for, one package after another.
+// Forecast returns the modules and providers that a command is about to request, one after another.
 type Forecast func() ([]stage.RemoteModule, []stage.Package)
 
-// repositoriesFunc returns the repositories that have the result of a Forecast.
+// repositoriesFunc returns the Bazel repositories that contain the given modules and providers.
 type repositoriesFunc func([]stage.RemoteModule, []stage.Package) []repository
 
 // batch is the one Bazel command that fetches a forecast.
@@ -22,15 +22,18 @@ type batch struct {
 	result   result
 }
 
-// Expect has the next Bazel command fetch a forecast too, because each command costs almost half a second. If nothing is missing, forecast
-// is never called. A failure counts only once its package is asked for. A nil fetcher does nothing.
+// Expect makes the next fetch by Bazel include the packages of forecast, because each Bazel command costs almost half a second. If nothing
+// has to be fetched, forecast is never called. A forecast package that fails causes an error only once it is requested. On a nil fetcher,
+// Expect does nothing.
 func (f *Fetcher) Expect(forecast Forecast) {
 	if f != nil {
 		f.batch = &batch{forecast: forecast}
 	}
 }
 
-// fetchMissing does not retry what the batch has failed to fetch, so that a silent server is awaited only once.
+// fetchMissing has Bazel fetch the missing repositories. The first call after Expect fetches the forecast in the same command. If that
+// command has failed for one of the missing repositories, fetchMissing returns its error without a retry, so that a silent server is
+// awaited only once.
 func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, expected repositoriesFunc, out *printer.Printer) error {
 	if b := f.batch; b != nil {
 		b.once.Do(func() { b.result = f.start(ctx, withForecast(missing, expected(b.forecast())), out) })
@@ -44,6 +47,7 @@ func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, expect
 	return f.start(ctx, missing, out).report()
 }
 
+// withForecast returns missing, followed by the expected repositories that are not current and not among them.
 func withForecast(missing, expected []repository) []repository {
 	all := slices.Clone(missing)
 	for _, r := range expected {

@@ -20,12 +20,12 @@ import (
 // withoutWaiting are the startup options of a command that fails while another one has the server.
 var withoutWaiting = []string{"--noblock_for_lock"}
 
-// build fetches the repositories of some labels, and returns Bazel's output.
+// build runs `bazel build --nobuild`, which fetches the repositories of labels, and returns Bazel's output.
 func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Printer) (string, error) {
 	return f.run(ctx, "build", slices.Concat([]string{"--nobuild"}, f.BuildFlags, labels), out)
 }
 
-// refetch downloads the archives of repositories that Bazel has already.
+// refetch runs `bazel fetch --force`, so that Bazel downloads the archives of repositories again that it already has.
 func (f *Fetcher) refetch(ctx context.Context, all []repository, out *printer.Printer) error {
 	args := []string{"--force"}
 	for _, r := range all {
@@ -35,9 +35,9 @@ func (f *Fetcher) refetch(ctx context.Context, all []repository, out *printer.Pr
 	return err
 }
 
-// run runs a Bazel that never writes MODULE.bazel.lock, and returns its output. Error mode comes first, because without the lockfile
-// Bazel queries its own registry. That mode fails if any part of the file is outdated, which must not stop a fetch: the extension reads
-// its facts in every mode, and the caller compares the checksums.
+// run runs the Bazel command name without writing MODULE.bazel.lock, and returns its output. It tries --lockfile_mode=error first, because
+// without the lock file Bazel queries its own registry. If Bazel finds any part of that file outdated, run repeats the command with
+// --lockfile_mode=off. That is safe: the extension reads its facts in every mode, and the caller compares the checksums.
 func (f *Fetcher) run(ctx context.Context, name string, args []string, out *printer.Printer) (string, error) {
 	output, err := f.runIn(ctx, "error", name, args, out)
 	if err != nil && strings.Contains(output, "--lockfile_mode=update") {
@@ -46,6 +46,8 @@ func (f *Fetcher) run(ctx context.Context, name string, args []string, out *prin
 	return output, err
 }
 
+// runIn runs one Bazel command with --keep_going in the given lock file mode, and returns both of its streams without printing them. If
+// Bazel is not on PATH, the error says how to install it.
 func (f *Fetcher) runIn(ctx context.Context, lockfileMode, name string, args []string, out *printer.Printer) (string, error) {
 	const showCauses = "--ui_event_filters=+debug,+warning" // .bazelrc may hide them, and the user's flags do not reach this command
 	cmd := f.command(ctx, nil, name, slices.Concat([]string{"--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}, args)...)
@@ -58,6 +60,8 @@ func (f *Fetcher) runIn(ctx context.Context, lockfileMode, name string, args []s
 	return output.text.String(), err
 }
 
+// command returns an unstarted Bazel command in the workspace, which inherits no descriptor above standard error. The client is f.Client,
+// or else $BAZEL, or else bazel.
 func (f *Fetcher) command(ctx context.Context, startup []string, name string, args ...string) *exec.Cmd {
 	runner := bazel.Runner{Client: cmp.Or(f.Client, os.Getenv("BAZEL"), "bazel"), Workspace: f.Workspace}
 	runner.Startup = slices.Concat(f.Startup, startup)
@@ -69,14 +73,16 @@ func (f *Fetcher) command(ctx context.Context, startup []string, name string, ar
 // foundExternal has the results of findExternal, by workspace.
 var foundExternal sync.Map
 
-// external returns the directory of the repositories, or "" if it is unknown.
+// external returns the directory OUTPUT_BASE/external, which has Bazel's repositories. It returns "" if neither f.External nor an earlier
+// findExternal has told it.
 func (f *Fetcher) external() string {
 	found, _ := foundExternal.Load(f.Workspace)
 	dir, _ := found.(string)
 	return cmp.Or(f.External, dir)
 }
 
-// findExternal asks Bazel for that directory, unless it is known. It reports whether that has told anything new.
+// findExternal runs `bazel info output_base`, and remembers the answer for external. It returns false if Bazel fails, and also, without
+// starting Bazel, if the directory is known already.
 func (f *Fetcher) findExternal(ctx context.Context, startup []string) bool {
 	if f.external() != "" {
 		return false
@@ -89,7 +95,8 @@ func (f *Fetcher) findExternal(ctx context.Context, startup []string) bool {
 	return err == nil
 }
 
-// IsBusy reports whether another command has Bazel's server. While the output base is unknown, asking may start one.
+// IsBusy reports whether another command is using Bazel's server. It runs `bazel --noblock_for_lock version`, which may start a server. It
+// returns false without that for a nil fetcher, and if f.External shows that no server is running.
 func (f *Fetcher) IsBusy(ctx context.Context) bool {
 	if f == nil || f.External != "" && !fsutil.Exists(filepath.Join(filepath.Dir(f.External), "server", "server.pid.txt")) {
 		return false

@@ -51,8 +51,9 @@ type Fetcher struct {
 	batch       *batch // nil before Expect
 }
 
-// From returns the fetcher for a command in a checkout. stale says why the shell's mirror is outdated there, if it is, and howToRenew how
-// to renew it there. A nil fetcher stays nil.
+// From returns a copy of the fetcher for a command that runs in checkout. If stale is not nil, the copy returns that error instead of
+// starting Bazel, because the shell's mirror is outdated there. If checkout is not the fetcher's workspace, the error of a failed fetch
+// ends with howToRenew. A nil fetcher stays nil.
 func (f *Fetcher) From(checkout string, stale error, howToRenew string) *Fetcher {
 	if f == nil {
 		return nil
@@ -90,6 +91,8 @@ type Origin struct {
 	BuildFlags []string
 }
 
+// runner returns the Bazel that has built the file output: the client that a short command has named, or else the one that bazel.Find
+// finds.
 func (o Origin) runner(output string) (*bazel.Runner, error) {
 	if o.Client == "" {
 		return bazel.Find(output, o.Workspace)
@@ -97,8 +100,9 @@ func (o Origin) runner(output string) (*bazel.Runner, error) {
 	return bazel.WithClient(o.Client, output, o.Workspace) // Find would prefer tools/bazel, which would lack the variables that Bazelisk sets
 }
 
-// Open returns nil if the text of an index has nothing to fetch on demand. Otherwise it adds everything to the mirror: packages with
-// stamps that may not exist yet, and modules without archives.
+// Open returns the fetcher for the index of a mirror, whose content is text. It returns nil if the index defers no package. Otherwise it
+// clears mirror.Omitted, and appends the deferred providers and modules to mirror. Their stamps and archives need not exist yet. It fails
+// unless `bazel run` has started with_mirror.
 func Open(indexFile string, text []byte, mirror *stage.Mirror, origin Origin) (*Fetcher, error) {
 	var index struct{ Deferred *deferred }
 	if err := json.Unmarshal(text, &index); err != nil || index.Deferred == nil {
@@ -126,15 +130,16 @@ func Open(indexFile string, text []byte, mirror *stage.Mirror, origin Origin) (*
 	return f, nil
 }
 
-// repository is one that a command needs. Its name may stay when the lock moves, so only its stamp tells whether it is current.
+// repository is a Bazel repository that a command needs. Its name may stay the same when another package is locked, so only its stamp tells
+// whether it is current.
 type repository struct {
 	title     string // for messages
 	name      string // canonical
-	target    string // empty: package
+	target    string // the target to build; empty means "package"
 	stamp     string // empty if the store copies its archive
 	isCurrent func() bool
 
-	// These are set only then.
+	// These fields are set only if the store copies the archive.
 	archive  func() (file, sha256 string) // both are empty until the repository has it
 	isStored func() bool                  // the store can do without the repository
 	share    func(context.Context)        // makes the repository's archive the same file as the cache's; nil for a module
@@ -142,7 +147,8 @@ type repository struct {
 
 func isCurrent(r repository) bool { return r.isCurrent() }
 
-// isSettled is false for a repository that another command may still be fetching. Bazel 9 moves it after the stamp is written.
+// isSettled reports whether a repository is current, and its stamp is more than a minute old. Another command may still be fetching a
+// younger one, because Bazel 9 moves a repository after the stamp is written.
 func isSettled(r repository) bool {
 	info, err := os.Stat(r.stamp)
 	return err == nil && time.Since(info.ModTime()) > time.Minute && r.isCurrent()
@@ -156,6 +162,7 @@ func namesOf(all []repository) (names []string) {
 	return xslices.Map(all, func(r repository) string { return printable.Line(r.title) })
 }
 
+// hasChecksum returns a function that reads stampFile, and reports whether it records that SHA-256.
 func hasChecksum(stampFile, sha256 string) func() bool {
 	return func() bool {
 		var stamp struct{ SHA256 string }
@@ -163,7 +170,7 @@ func hasChecksum(stampFile, sha256 string) func() bool {
 	}
 }
 
-// stampOf returns the stamp that a repository has once it is fetched, or "" while the output base is unknown.
+// stampOf returns the path of the stamp that the named repository has once it is fetched, or "" while the output base is unknown.
 func (f *Fetcher) stampOf(name string) string {
 	external := f.external()
 	if external == "" {
@@ -172,10 +179,11 @@ func (f *Fetcher) stampOf(name string) string {
 	return filepath.Join(external, name, stampName)
 }
 
-// StampOf returns the stamp that a program has once it is fetched.
+// StampOf returns the path of the stamp that a program's repository has once it is fetched, or "" while the output base is unknown.
 func (f *Fetcher) StampOf(p stage.Program) string { return f.stampOf(p.Repository) }
 
-// FurtherProgram fetches a program.
+// FurtherProgram has Bazel fetch a locked program, such as another version of Terraform. If the program's stamp already has its checksum,
+// FurtherProgram returns at once, without waiting for other fetches.
 func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error {
 	r := repository{title: p.Name + " " + p.Version, name: p.Repository, target: "program", stamp: f.StampOf(p)}
 	if r.isCurrent = hasChecksum(r.stamp, p.SHA256); r.isCurrent() { // every command asks, and must not wait for another directory's fetch
@@ -184,11 +192,13 @@ func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, out *prin
 	return f.fetch(ctx, []repository{r}, f.repositoriesOf, out)
 }
 
-// Packages fetches packages of the mirror.
+// Packages has Bazel fetch those of the providers whose stamps lack their locked checksums. If there is none, it does not start Bazel.
 func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error {
 	return f.fetch(ctx, f.repositoriesOf(nil, packages), f.repositoriesOf, out)
 }
 
+// repositoriesOf is the repositoriesFunc for packages that Bazel unpacks itself. A provider's repository is current if its stamp has the
+// package's SHA-256.
 func (f *Fetcher) repositoriesOf(modules []stage.RemoteModule, packages []stage.Package) (all []repository) {
 	for _, p := range packages {
 		r := repository{title: p.Source + " " + p.Version, name: p.Repository, stamp: p.Stamp, isCurrent: hasChecksum(p.Stamp, p.SHA256)}
@@ -200,7 +210,8 @@ func (f *Fetcher) repositoriesOf(modules []stage.RemoteModule, packages []stage.
 	return all
 }
 
-// Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
+// Module has Bazel fetch a module if necessary, and returns m with the path and the facts of its archive. That archive may differ from the
+// one that the lock file names, but has the same files.
 func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error) {
 	if err := f.fetch(ctx, []repository{f.ofModule(m)}, f.repositoriesOf, out); err != nil {
 		return m, err
@@ -212,7 +223,8 @@ func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, out *printer
 	return fetched, nil
 }
 
-// fetchedModule returns a module as its repository has it, or the zero value.
+// fetchedModule returns m with the archive and the facts of its repository. It returns the zero value and false unless the repository's
+// stamp has m's content hash and subdirectory. It does not start Bazel.
 func (f *Fetcher) fetchedModule(m stage.RemoteModule) (_ stage.RemoteModule, isFetched bool) {
 	var stamp struct {
 		Archive string
@@ -226,6 +238,7 @@ func (f *Fetcher) fetchedModule(m stage.RemoteModule) (_ stage.RemoteModule, isF
 	return m, true
 }
 
+// ofModule returns the repository of a module, which is current if fetchedModule finds the module there.
 func (f *Fetcher) ofModule(m stage.RemoteModule) repository {
 	r := repository{title: strings.TrimSpace(m.Source + " " + m.Version), name: m.Repository, stamp: f.stampOf(m.Repository)}
 	r.isCurrent = func() bool {
@@ -235,9 +248,11 @@ func (f *Fetcher) ofModule(m stage.RemoteModule) repository {
 	return r
 }
 
-// fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch.
+// fetch has Bazel fetch those of the needed repositories that are not current. Unless all are settled, it first takes a file lock, and
+// checks them again, so that parallel units share one fetch. Instead of starting Bazel, it returns f.stale if that is set. An impatient
+// fetcher returns ErrBusy if another command is using Bazel's server.
 func (f *Fetcher) fetch(ctx context.Context, needed []repository, expected repositoriesFunc, out *printer.Printer) error {
-	if needed = slices.DeleteFunc(slices.Clone(needed), isSettled); len(needed) == 0 { // the lock's holder may be waiting for a build
+	if needed = slices.DeleteFunc(slices.Clone(needed), isSettled); len(needed) == 0 { // the holder of the file lock may wait for a build
 		return nil
 	}
 	if f.isImpatient && f.stale == nil && slices.ContainsFunc(needed, func(r repository) bool { return !r.isCurrent() }) && f.IsBusy(ctx) {
@@ -260,12 +275,15 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, expected repos
 	return f.fetchMissing(ctx, needed, expected, out)
 }
 
-// result is that of one fetch by Bazel.
+// result is the outcome of one fetch by Bazel.
 type result struct {
 	failed []repository
 	report func() error // shows Bazel's output only after a failure, because Terragrunt labels each line as an error
 }
 
+// start runs one Bazel command that fetches the missing repositories, and waits for it. A repository has failed if it is not current
+// afterwards, whatever Bazel's exit code was. The result's report then prints Bazel's output, and returns an error with the reason for the
+// first failure.
 func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.Printer) result {
 	labels := xslices.Map(missing, func(r repository) string { return "@@" + r.name + "//:" + cmp.Or(r.target, "package") })
 	debuglog.Print("Bazel is needed", "because", "no repository cache has the archives of "+strings.Join(namesOf(missing), ", "))

@@ -16,7 +16,7 @@ type watchedOutput struct {
 	hasTold bool
 }
 
-// Write never fails.
+// Write collects text, and prints a note the first time that Bazel says it is waiting for another command. It never fails.
 func (w *watchedOutput) Write(text []byte) (int, error) {
 	from := max(0, w.text.Len()-len(waitingText)) // an earlier write may have had its beginning
 	w.text.Write(text)
@@ -31,7 +31,8 @@ func (w *watchedOutput) Write(text []byte) (int, error) {
 // Bazel's first ERROR only names the repository whose rule has failed.
 var reasonMarks = []string{"Download from ", "Error in fail: ", "Error in ", "ERROR: ", "FATAL: "}
 
-// reasonIn returns the line of Bazel's output that says best why it has failed. Without a mark, as from a launcher, that is the last one.
+// reasonIn returns the part of Bazel's output that says best why it has failed: from the most exact of reasonMarks to the end of that line.
+// If the output has no mark, as from a launcher, it returns the last line.
 func reasonIn(output string) string {
 	for _, mark := range reasonMarks {
 		if at := strings.Index(output, mark); at >= 0 {
@@ -43,7 +44,8 @@ func reasonIn(output string) string {
 	return output[strings.LastIndex(output, "\n")+1:]
 }
 
-// partOf returns the output that concerns a failed repository. Bazel's warnings name none, and another may have recovered from its own.
+// partOf returns the "Error in" line of the failed repository r, if Bazel has fetched other repositories too. Bazel's warnings name no
+// repository, so they might belong to another one that has recovered. Without others, or without such a line, it returns the whole output.
 func partOf(r repository, output string, hasOthers bool) string {
 	_, rest, found := strings.Cut(output, "fetch of repository '"+r.name+"'")
 	if at := strings.Index(rest, "Error in "); hasOthers && found && at >= 0 {

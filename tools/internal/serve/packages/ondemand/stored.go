@@ -29,7 +29,8 @@ type Stored struct {
 	Store *store.Store
 }
 
-// Packages unpacks packages and the tool.
+// Packages unpacks the providers, and the default version of Terraform, into the store. Bazel first downloads any archive that the store
+// lacks.
 func (s Stored) Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error {
 	needed := s.ofPackages(ctx, packages)
 	if s.Store.ToolSHA256 != "" {
@@ -38,29 +39,33 @@ func (s Stored) Packages(ctx context.Context, packages []stage.Package, out *pri
 	return s.unpack(ctx, needed, out, func(from *store.Store) error { return from.Packages(ctx, packages, out) })
 }
 
-// FurtherProgram unpacks a program.
+// FurtherProgram unpacks a locked program into the store. Bazel first downloads its archive if the store lacks it.
 func (s Stored) FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error {
 	needed := []repository{s.ofProgram(ctx, p)}
 	return s.unpack(ctx, needed, out, func(from *store.Store) error { return from.FurtherProgram(ctx, p, out) })
 }
 
-// Module returns a module of the mirror with its archive.
+// Module returns m with the path of its archive in the store, for which Bazel downloads it if necessary. If the store cannot use any
+// archive, but Bazel's repository has the module, Module returns the archive in that repository.
 func (s Stored) Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (served stage.RemoteModule, err error) {
 	err = s.unpack(ctx, []repository{s.ofModule(ctx, m)}, out, func(from *store.Store) (err error) {
 		served, err = from.Module(ctx, m, out)
 		return err
 	})
-	if inRepository, isFetched := s.Bazel.fetchedModule(m); isFetched && lacksArchive(err) { // an older fact lacks the helper's packing
+	if inRepository, isFetched := s.Bazel.fetchedModule(m); isFetched && lacksArchive(err) { // an older fact lacks the helper's checksum
 		return inRepository, nil
 	}
 	return served, err
 }
 
+// lacksArchive reports whether the store has failed because an archive is missing or has another checksum.
 func lacksArchive(err error) bool {
 	return errors.Is(err, store.ErrMissing) || errors.Is(err, store.ErrMismatch)
 }
 
-// unpack calls fill once more after Bazel has downloaded what it lacks.
+// unpack calls fill, which unpacks archives into the store. If an archive is missing or damaged, unpack has Bazel fetch the needed
+// repositories, and calls fill again with their files. It forces a new download for a repository that Bazel had before, but whose archive
+// is not in a cache. If an archive is still unusable, the error advises `bazel fetch --force`.
 func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Printer, fill func(*store.Store) error) error {
 	if err := fill(s.Store); !lacksArchive(err) {
 		return err
@@ -97,7 +102,8 @@ func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Pr
 	return err
 }
 
-// fillFromRepositories also offers the files in Bazel's output base, because Bazel may have no cache, or one that we do not know.
+// fillFromRepositories calls fill with a store that first looks for archives in the needed repositories of Bazel's output base. Bazel may
+// have no repository cache, or one that we do not know.
 func (s Stored) fillFromRepositories(needed []repository, fill func(*store.Store) error) error {
 	links, err := fsutil.ScratchDir("archives")
 	if err != nil {
@@ -115,6 +121,7 @@ func (s Stored) fillFromRepositories(needed []repository, fill func(*store.Store
 	return fill(s.Store.WithArchives(links))
 }
 
+// ofPackages returns the repository with the archive of each provider; see ofZip.
 func (s Stored) ofPackages(ctx context.Context, packages []stage.Package) (all []repository) {
 	for _, p := range packages {
 		all = append(all, s.ofZip(p.Source+" "+p.Version, p.Repository, p.SHA256, func() bool { return s.Store.HasPackage(ctx, p) }))
@@ -122,10 +129,13 @@ func (s Stored) ofPackages(ctx context.Context, packages []stage.Package) (all [
 	return all
 }
 
+// ofProgram returns the repository with the archive of a program; see ofZip.
 func (s Stored) ofProgram(ctx context.Context, p stage.Program) repository {
 	return s.ofZip(p.Name+" "+p.Version, p.Repository, p.SHA256, func() bool { return s.Store.HasProgram(ctx, p) })
 }
 
+// ofZip returns the repository NAME_zip, which has only the archive of a provider or program. It is current if its stamp has sha256, or if
+// isStored is true.
 func (s Stored) ofZip(title, name, sha256 string, isStored func() bool) repository {
 	r := repository{title: title, name: name + archiveSuffix, target: stampName}
 	r.archive = func() (string, string) {
@@ -142,7 +152,8 @@ func (s Stored) ofZip(title, name, sha256 string, isStored func() bool) reposito
 	return r.unless(isStored)
 }
 
-// share keeps a download from taking its space twice: Bazel leaves one copy in the repository, and another in its cache.
+// share replaces the archive in each fetched repository with a hard link to the same archive in the repository cache. Otherwise a download
+// would take its space twice. It leaves modules alone, and does not wait for a busy Bazel to tell its output base.
 func (f *Fetcher) share(ctx context.Context, fetched []repository) {
 	fetched = slices.DeleteFunc(slices.Clone(fetched), func(r repository) bool { return r.share == nil })
 	if len(fetched) > 0 {
@@ -153,6 +164,7 @@ func (f *Fetcher) share(ctx context.Context, fetched []repository) {
 	}
 }
 
+// ofModule returns the repository of a module. It is current if it has the module's archive, or if the store has the module.
 func (s Stored) ofModule(ctx context.Context, m stage.RemoteModule) repository {
 	r := s.Bazel.ofModule(m)
 	r.stamp = ""
@@ -163,7 +175,8 @@ func (s Stored) ofModule(ctx context.Context, m stage.RemoteModule) repository {
 	return r.unless(func() bool { return s.Store.HasModule(ctx, m) })
 }
 
-// unless returns a repository that need not be fetched while it has its archive, or the store can do without.
+// unless returns r with a new rule for isCurrent: r need not be fetched if it has its archive, or if isStored says that the store can do
+// without it.
 func (r repository) unless(isStored func() bool) repository {
 	r.isStored = isStored
 	r.isCurrent = func() bool {

@@ -8,20 +8,22 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// Needed returns the versions of a source in the target's providers or remote_modules.
+// Needed returns the versions that the target's attributes providers and remote_modules list for the source of r.
 func (m Mirror) Needed(r pin.Requirement, tool provider.Tool) []string {
 	r.Source = pin.Short(pin.Short(r.Source, provider.Terraform), provider.OpenTofu) // Needs lack the default hosts of both tools
 	versions, _ := pin.Lists{Providers: m.Needs, Modules: m.Needs}.Versions(r, tool)
 	return versions
 }
 
-// IsGathered reports whether locking has found any entry in a directory. Otherwise the whole list is hand-written.
+// IsGathered reports whether the lock target has found at least one provider or module entry in a directory. It is false if the user has
+// written all entries by hand.
 func (m Mirror) IsGathered() bool {
 	return slices.ContainsFunc(m.ModuleEntries, func(e ModuleEntry) bool { return !e.IsListed }) ||
 		slices.ContainsFunc(m.Selected, func(s Selection) bool { return !s.IsListed })
 }
 
-// IsOnlyGathered reports whether locking has found a module in some directory, and the user has written no entry for a constraint on it.
+// IsOnlyGathered reports whether the lock target has found an entry for the module source in some directory, and no hand-written entry has
+// that source with exactly this constraint.
 func (m Mirror) IsOnlyGathered(source, constraint string) (isGathered bool) {
 	for _, e := range m.ModuleEntries {
 		switch {

@@ -15,7 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// Mirror is what there is of providers for the target platform, and of remote modules.
+// Mirror lists the providers that are available for the target platform, the remote modules, and why others are unavailable.
 type Mirror struct {
 	Packages       []Package       `json:"packages"`
 	Omitted        []string        `json:"omitted"` // source/version of the packages that the target's `providers` leaves out
@@ -38,7 +38,7 @@ type Mirror struct {
 	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
 }
 
-// Selection is an entry of MODULE.bazel with the version that it has.
+// Selection is a provider requirement of MODULE.bazel or mirror_json, with its locked version.
 type Selection struct {
 	Source     string `json:"source"` // host/namespace/type
 	Constraint string `json:"constraint"`
@@ -53,7 +53,7 @@ type ModuleEntry struct {
 	IsListed   bool   `json:"listed"` // as in Selection
 }
 
-// Package is one unpacked package.
+// Package is one version of a provider, unpacked for one platform.
 type Package struct {
 	Source  string   `json:"source"` // host/namespace/type
 	Version string   `json:"version"`
@@ -61,12 +61,12 @@ type Package struct {
 	SHA256  string   `json:"sha256"` // of its archive
 	Signed  []string `json:"signed"` // every SHA-256 in the signed checksum file of its version
 
-	Repository string `json:"repository,omitempty"` // Bazel's, if that is fetched on demand
+	Repository string `json:"repository,omitempty"` // the Bazel repository, if that is fetched on demand
 
-	Built *BuiltPackage `json:"-"` // if so, it has no stamp and no checksums
+	Built *BuiltPackage `json:"-"` // set for a tf_provider, which has no stamp and no checksums
 }
 
-// BuiltPackage is that of a tf_provider.
+// BuiltPackage is the package of a provider that a tf_provider target builds.
 type BuiltPackage struct {
 	Label  string
 	Mirror string // an unpacked mirror with this package alone
@@ -75,7 +75,8 @@ type BuiltPackage struct {
 // IsBuilt reports whether a package is a tf_provider.
 func (p Package) IsBuilt() bool { return p.Built != nil }
 
-// PluginDir returns a directory for -plugin-dir that has this package alone.
+// PluginDir returns a directory for -plugin-dir that has this package alone: the mirror of a tf_provider, or else the directory `mirror`
+// beside the real path of the stamp. It fails if the stamp does not exist.
 func (p Package) PluginDir() (string, error) {
 	if p.IsBuilt() {
 		return p.Built.Mirror, nil
@@ -97,7 +98,7 @@ type RemoteModule struct {
 	Repository  string             `json:"repository,omitempty"` // as in Package
 }
 
-// FactName returns the name of the package in the keys of its facts.
+// FactName returns the name of the package in the keys of its facts: SOURCE/VERSION for a registry's module, and otherwise the source.
 func (m RemoteModule) FactName() string {
 	if m.Version == "" {
 		return m.Source
@@ -112,7 +113,7 @@ type RefusedModule struct {
 	Reason  string `json:"reason"`
 }
 
-// Refusal says why MODULE.bazel names a provider that is not there.
+// Refusal says why a provider that MODULE.bazel names is not in the mirror.
 type Refusal struct {
 	Source        string `json:"source"`                // empty: all providers
 	Version       string `json:"version"`               // empty: none could be selected
@@ -139,13 +140,15 @@ func (m Mirror) Versions(a provider.Address) (available []provider.Version) {
 	return available
 }
 
-// Distrusted returns the refusals of a provider's versions that are locked, and must not run.
+// Distrusted returns the refusals of the provider's versions that are locked, but must not run because their signer or facts are not
+// accepted.
 func (m Mirror) Distrusted(a provider.Address) (refusals []Refusal) {
 	return xslices.Filter(m.Refused, func(r Refusal) bool { return r.IsDistrusted && r.Source == a.String() })
 }
 
-// Concerns reports whether a module would get this version, or one for this constraint, if it were there: it accepts
-// that, and has nothing newer.
+// Concerns reports whether the refused package might have been selected instead of chosen, for a module with the constraint c. A refused
+// version must satisfy c and be newer than chosen. For a refused constraint, some version newer than chosen must be able to satisfy both
+// constraints. A constraint that no published version satisfies matters only if nothing was chosen.
 func (r Refusal) Concerns(c provider.Constraint, chosen provider.Version) bool {
 	if r.Version != "" {
 		v, err := provider.ParseVersion(r.Version)

@@ -21,7 +21,8 @@ const DataFolder = ".terraform"
 // LockFile is the name of a dependency lock file.
 const LockFile = ".terraform.lock.hcl"
 
-// ParseCall returns the source of a call, or why no package can be installed for it below the installed ones.
+// ParseCall returns the parsed source of a module call. It fails if the source is invalid or not known statically, if the call's name
+// cannot be a directory's, or if installed shows that the module calls itself.
 func ParseCall(call config.Call, tool provider.Tool, installed []config.ModuleEntry) (source module.Source, err error) {
 	if call.Source == "" && call.Function != "" {
 		return source, errors.New("the module is not locked: " + call.FunctionAdvice())
@@ -42,7 +43,8 @@ func ParseCall(call config.Call, tool provider.Tool, installed []config.ModuleEn
 	return source, nil
 }
 
-// isCalledBy reports whether a call is below one of the same source, in a version that the call allows.
+// isCalledBy reports whether a call is nested below an installed module that has the same source, and a version that the call allows.
+// Installing such a call would never end.
 func isCalledBy(source module.Source, call config.Call, installed []config.ModuleEntry) bool {
 	return slices.ContainsFunc(installed, func(r config.ModuleEntry) bool {
 		return r.Source == source.ForTool() && strings.HasPrefix(call.Key, r.Key+".") &&
@@ -50,7 +52,8 @@ func isCalledBy(source module.Source, call config.Call, installed []config.Modul
 	})
 }
 
-// ModuleRefusal returns why a call that MODULE.bazel or mirror_json names is unavailable, or nil.
+// ModuleRefusal returns, as an error, the reason of the refusal that has this source and exactly this constraint. It returns nil if there
+// is none.
 func ModuleRefusal(refusals []RefusedModule, source module.Source, constraint string, tool provider.Tool) error {
 	for _, refused := range refusals {
 		if other, err := module.ParseSource(refused.Source, tool); err == nil && other.Package == source.Package &&
@@ -61,7 +64,7 @@ func ModuleRefusal(refusals []RefusedModule, source module.Source, constraint st
 	return nil
 }
 
-// ModuleTag returns the line of MODULE.bazel that locks a call.
+// ModuleTag returns the line `tf.module(…)` with which MODULE.bazel would lock a source and its optional constraint.
 func ModuleTag(source module.Source, constraint string, tool provider.Tool) string {
 	if constraint == "" {
 		return fmt.Sprintf("tf.module(source = %q)", source.Short(tool))
@@ -69,7 +72,8 @@ func ModuleTag(source module.Source, constraint string, tool provider.Tool) stri
 	return fmt.Sprintf("tf.module(source = %q, version = %q)", source.Short(tool), constraint)
 }
 
-// FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).
+// FormatRecords returns the modules.json that Terraform would write for records: sorted by key, and with an entry for the root module
+// (R-MOD-37 and R-MOD-41).
 func FormatRecords(records []config.ModuleEntry) []byte {
 	all := append([]config.ModuleEntry{{Dir: "."}}, records...)
 	slices.SortFunc(all, func(a, b config.ModuleEntry) int { return strings.Compare(a.Key, b.Key) })

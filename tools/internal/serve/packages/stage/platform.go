@@ -16,8 +16,8 @@ import (
 // ErrPlatform says that terraform looks for the packages of another platform than the mirror has.
 var ErrPlatform = errors.New("platform mismatch")
 
-// CheckPlatform compares the platform of a tool with that of the packages in an unpacked mirror. The tool may be a script, so it is
-// asked, in a directory of the module. One that does not answer passes.
+// CheckPlatform returns ErrPlatform if program is built for another platform than the packages in the unpacked mirror. The program may be a
+// script, so CheckPlatform runs its `version -json` in dir. An empty mirror passes, and so does a program that does not answer.
 func CheckPlatform(ctx context.Context, tool, program, dir, mirror string) error {
 	packages, _ := fs.Glob(os.DirFS(mirror), "*/*/*/*/*_*") // the pattern is valid
 	if len(packages) == 0 {

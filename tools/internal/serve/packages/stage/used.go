@@ -17,12 +17,13 @@ import (
 // its package as the source, and an empty version.
 type Used map[string][]string
 
-// Add adds one version.
+// Add adds a version of source, unless u already has it.
 func (u Used) Add(source, version string) {
 	u[source] = xslices.AppendNew(u[source], version)
 }
 
-// AddModule adds a remote module, whose source is as a call or modules.json has it.
+// AddModule adds a remote module, whose source is spelled as in a call or in modules.json. It stores the normal form without a locked
+// commit, and ignores a source that it cannot parse.
 func (u Used) AddModule(source, version string, tool provider.Tool) {
 	if parsed, err := module.ParseSource(source, tool); err == nil {
 		u.Add(module.WithoutCommit(parsed.Package), version)
@@ -38,10 +39,11 @@ func (u Used) AddInstalled(records []config.ModuleEntry, tool provider.Tool) {
 	}
 }
 
-// ErrExcluded stops a plan with a release that exclude_versions has gained since the last lock.
+// ErrExcluded fails a plan that uses a release which was added to exclude_versions after the last run of the lock target.
 var ErrExcluded = errors.New("exclude_versions of tf.download has a release that this root module still uses")
 
-// CheckExcluded returns ErrExcluded if an element of exclude_versions names a used version.
+// CheckExcluded returns ErrExcluded, with the matching elements of excludeVersions, if any of them excludes a used version. It ignores an
+// invalid element.
 func (u Used) CheckExcluded(excludeVersions []string, tool provider.Tool) error {
 	var found []string
 	for _, text := range excludeVersions {

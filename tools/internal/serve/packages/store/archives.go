@@ -43,6 +43,7 @@ type candidate struct {
 	size         int64
 }
 
+// find returns the regular files that are named after one of the checksums, in the order of the directories. It does not read them.
 func (a Archives) find(checksums []string) (found []candidate) {
 	for _, dir := range a {
 		for _, sum := range checksums {
@@ -55,7 +56,8 @@ func (a Archives) find(checksums []string) (found []candidate) {
 	return found
 }
 
-// Touch sets the time of the files that claim some checksums, as Bazel does for each file that it takes from its cache.
+// Touch sets the modification time of the archives with these checksums to now, as Bazel does for each file that it takes from its cache.
+// It ignores errors, and values that are no SHA-256.
 func (a Archives) Touch(checksums ...string) {
 	now := time.Now()
 	for _, archive := range a.find(slices.DeleteFunc(slices.Clone(checksums), func(sum string) bool { return !provider.IsSHA256(sum) })) {
@@ -63,8 +65,8 @@ func (a Archives) Touch(checksums ...string) {
 	}
 }
 
-// Share replaces a file with a hard link to an intact archive that has its checksum, if one is on its file system. Unlike a symbolic link,
-// that keeps working after the cache is pruned.
+// Share replaces file with a hard link to an archive with the checksum sha256, after verifying that archive. It leaves file alone if no
+// intact archive is on the same file system. Unlike a symbolic link, a hard link keeps working after the cache is pruned.
 func (a Archives) Share(ctx context.Context, file, sha256 string) {
 	link := file + ".link"
 	defer os.Remove(link)
@@ -77,7 +79,7 @@ func (a Archives) Share(ctx context.Context, file, sha256 string) {
 	}
 }
 
-// sizeOf returns 0 for a missing archive.
+// sizeOf returns the size in bytes of the first archive that could fill an entry, or 0 if there is none.
 func (a Archives) sizeOf(e entry) int64 {
 	if found := a.find(e.checksums); len(found) > 0 {
 		return found[0].size
@@ -85,12 +87,14 @@ func (a Archives) sizeOf(e entry) int64 {
 	return 0
 }
 
+// missing returns ErrMissing with the name of the entry, and the places where its archive was expected.
 func (a Archives) missing(e entry) error {
 	return fmt.Errorf("%s: %w: found no readable %s in %s",
 		e.name, ErrMissing, ArchivePath("", e.checksums[0]), strings.Join(a, " or "))
 }
 
-// check reads only an archive that does not have its recorded size.
+// check returns nil if some archive of an entry has the size that sizes records for its checksum, or else has that checksum. So it reads
+// only an archive of an unexpected size. Otherwise it returns ErrMissing or the error of the verification.
 func (a Archives) check(ctx context.Context, e entry, sizes map[string]int64) error {
 	problem := a.missing(e)
 	for _, archive := range a.find(e.checksums) {
@@ -106,7 +110,8 @@ func (a Archives) check(ctx context.Context, e entry, sizes map[string]int64) er
 	return problem
 }
 
-// howToRefill needs --force, because Bazel ignores the cache for a repository that its output base already has.
+// howToRefill returns the advice for a missing or damaged archive: to copy the bundle again, or, if there is a repository cache, the
+// command that repairs it. That command needs --force, because Bazel ignores the cache for a repository that its output base already has.
 // With `test --build_tests_only` in an rc file, fetch would do nothing.
 func (a Archives) howToRefill() string {
 	if len(a) < 2 {
@@ -116,8 +121,8 @@ func (a Archives) howToRefill() string {
 		shell.Word(a[1]), hub.Label("bundle"))
 }
 
-// CopyVerified copies an archive to a new file, and compares the SHA-256 of the bytes that it has written. Another job may write to a
-// shared cache, so only the copy is known to be intact. After an error, the caller removes it.
+// CopyVerified copies an archive to the new file to, and returns ErrMismatch unless the copied bytes have the checksum sha256. Another job
+// may write to a shared cache, so only the copy is known to be intact. After an error, the caller has to remove the copy.
 func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -129,6 +134,7 @@ func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	return errors.Join(verify(ctx, out, from, sha256), out.Chmod(0o644), out.Close()) // whatever the umask is
 }
 
+// verify copies the file from to out, and returns ErrMismatch unless its bytes have the checksum sha256.
 func verify(ctx context.Context, out io.Writer, from, sha256 string) error {
 	sum, _, err := checkpoint.Copy(ctx, out, from)
 	if err != nil {

@@ -32,7 +32,7 @@ const (
 	lockPollInterval = 50 * time.Millisecond
 )
 
-// entry is the tool, a provider or a module.
+// entry is one directory of the store, with a program, a provider or a module.
 type entry struct {
 	name      string // for messages
 	dir       string
@@ -45,6 +45,7 @@ type entry struct {
 	unpackOnce func(ctx context.Context, archive candidate, files string) (h1 string, _ error)
 }
 
+// entryStamp is the content of an entry's package.json.
 type entryStamp struct {
 	SHA256   string `json:"sha256"`
 	Identity string `json:"identity,omitempty"`
@@ -56,6 +57,7 @@ func (s entryStamp) write(dir string) error {
 	return fsutil.Write(filepath.Join(dir, stampName), text, 0o644)
 }
 
+// readStamp returns the entry's package.json. It returns the zero value if that is missing, or is not a regular file.
 func (e entry) readStamp() (s entryStamp) {
 	if file := filepath.Join(e.dir, stampName); fsutil.IsRegular(file) { // a link would lead the wrapper to other files
 		fsutil.LoadJSON(file, &s)
@@ -63,6 +65,8 @@ func (e entry) readStamp() (s entryStamp) {
 	return s
 }
 
+// isIntact reports whether an entry has files, they are the very files that were unpacked, and they come from an archive with one of the
+// entry's checksums. It compares their identity with the stamp, and does not read them. A restored copy is not intact.
 func (e entry) isIntact() bool {
 	files := filepath.Join(e.dir, filesName)
 	if len(fsutil.ListFiles(files)) == 0 { // all empty directories have one identity, which a restored stamp can name
@@ -73,7 +77,8 @@ func (e entry) isIntact() bool {
 	return err == nil && identity == recorded.Identity && slices.Contains(e.checksums, recorded.SHA256)
 }
 
-// isReady reports whether a command may use an entry without its lock.
+// isReady reports whether a command may use an entry without taking its file lock: it is intact, and was marked or unpacked within the last
+// hour. In an exported store, its files only need their recorded sizes.
 func (s *Store) isReady(e entry) bool {
 	if s.Exported != nil {
 		return s.Exported.check(e) == nil
@@ -81,8 +86,9 @@ func (s *Store) isReady(e entry) bool {
 	return unusedFor(e.dir) < markEvery && e.isIntact()
 }
 
-// newLock returns a lock inside the store, so that hosts and containers find it under any path. Its file is never deleted, since that
-// could give it two owners.
+// newLock creates the entry's file KEY.lock if necessary, and returns a lock on it that is not held yet. It replaces anything but a regular
+// file there. The file is inside the store, so that hosts and containers find it under any path. It is never deleted, since that could give
+// the lock two owners.
 func (e entry) newLock() *flock.Flock {
 	path := e.dir + lockSuffix
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // from a restored cache; a link may lead anywhere
@@ -95,7 +101,8 @@ func (e entry) newLock() *flock.Flock {
 	return flock.New(path)
 }
 
-// fillAll begins with the largest archive, so that the others are unpacked beside it.
+// fillAll unpacks or marks, in parallel, the entries that are not ready. It begins with the largest archive, so that the others are
+// unpacked beside it. Before it unpacks the first, it evicts unused entries. In an exported store, it only checks the sizes of the files.
 func (s *Store) fillAll(ctx context.Context, entries []entry) error {
 	if s.Exported != nil {
 		return s.Exported.check(entries...)
@@ -114,7 +121,8 @@ func (s *Store) fillAll(ctx context.Context, entries []entry) error {
 
 func (e entry) log(message string) { debuglog.Print(message, "package", e.name, "in", e.dir) }
 
-// inParallel visits each directory once. Two modules may have the same package.
+// inParallel calls visit for the entries, on as many threads as there are cores, and returns the first error after all calls have ended. It
+// visits each directory once, because two modules may have the same package.
 func inParallel(entries []entry, visit func(entry) error) error {
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
@@ -128,7 +136,9 @@ func inParallel(entries []entry, visit func(entry) error) error {
 	return group.Wait()
 }
 
-// fill marks an entry as used, or unpacks it, unless a parallel command does.
+// fill takes the file lock of an entry. If the entry is intact by then, as after a parallel command, fill only marks it as used, even if it
+// could not take the lock. Otherwise it calls makeRoom, and unpacks the entry. After any failure but an interruption, it deletes the
+// entry's old files.
 func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	if err := os.MkdirAll(s.Dir, 0o755); err != nil {
 		return err
@@ -154,6 +164,8 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	return err
 }
 
+// fillFromAny unpacks an entry from the first archive with which that succeeds. It returns the error of the last archive, or ErrMissing if
+// there is none.
 func (s *Store) fillFromAny(ctx context.Context, e entry) error {
 	err := s.Archives.missing(e)
 	for _, archive := range s.Archives.find(e.checksums) {
@@ -164,8 +176,9 @@ func (s *Store) fillFromAny(ctx context.Context, e entry) error {
 	return err
 }
 
-// fillFrom unpacks beside the old files, which a running apply may need. The scratch directory has a fixed name, so the next command
-// removes that of a killed one.
+// fillFrom verifies an archive, unpacks it into the directory KEY.next, adds the stamp, and then puts the result in the entry's place.
+// Until then the old files stay, because a running apply may need them. KEY.next is a fixed name, so that the next command removes what a
+// killed one has left.
 func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	scratch := e.dir + scratchSuffix
 	if err := discard(scratch); err != nil {
@@ -195,8 +208,8 @@ func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	return os.Rename(dir, e.dir)
 }
 
-// discard frees the name of a directory in the store. We can neither empty another user's directory nor move it elsewhere, but may rename
-// it in place. That user's commands evict it later.
+// discard deletes a directory of the store. If it lacks the permission, it renames the directory to DIR.old-RANDOM instead, which frees the
+// name. We can neither empty another user's directory nor move it elsewhere. That user's commands evict it later.
 func discard(dir string) error {
 	err := os.RemoveAll(dir)
 	if errors.Is(err, os.ErrPermission) && os.Rename(dir, dir+".old-"+rand.Text()) == nil {
@@ -205,8 +218,8 @@ func discard(dir string) error {
 	return err
 }
 
-// build verifies an archive, and unpacks it below dir. If the shortcut fails for any reason, a copy in scratch decides, so that an error
-// about the contents is always about the locked ones.
+// build verifies an archive, unpacks it into dir/mirror, and returns a provider's h1: checksum. It first tries to do both in one pass. If
+// that fails for any reason, it unpacks a verified copy in scratch, so that an error about the contents is always about the locked archive.
 func (e entry) build(ctx context.Context, archive candidate, scratch, dir string) (h1 string, _ error) {
 	files := filepath.Join(dir, filesName)
 	if e.unpackOnce != nil {
@@ -225,6 +238,8 @@ func (e entry) build(ctx context.Context, archive candidate, scratch, dir string
 	return e.unpack(ctx, verified, archive.sha256, files)
 }
 
+// explain adds advice to an error of filling an entry: how to get a missing or damaged archive again, or what to do about the disk. Other
+// errors only get the entry's name, and nil stays nil.
 func (s *Store) explain(e entry, err error) error {
 	switch {
 	case err == nil:

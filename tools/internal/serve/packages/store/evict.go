@@ -19,17 +19,20 @@ const (
 	keepFor   = 30 * 24 * time.Hour
 )
 
-// mark records a use, in a file that neither the identity nor the key of a hash covers. The caller has the entry's lock.
+// mark records a use of the entry by writing its file `used`, or KEY.used if the entry is not writable. Neither the identity nor the key of
+// a hash covers that file. The caller must hold the entry's file lock.
 func (e entry) mark() {
 	if fsutil.Write(filepath.Join(e.dir, markName), nil, 0o644) != nil { // earlier bundles look only there
 		_ = fsutil.Write(markBeside(e.dir), nil, 0o644) // without a mark, the entry is only unpacked again sooner
 	}
 }
 
-// markBeside returns the mark of users who can write to the store, but not to an entry that another user has unpacked.
+// markBeside returns the path KEY.used. It is the mark of users who can write to the store, but not to an entry that another user has
+// unpacked.
 func markBeside(dir string) string { return dir + "." + markName }
 
-// unusedFor counts from a mark or the stamp. An entry of an earlier bundle has only the stamp, and a scratch directory has neither.
+// unusedFor returns the time since the newest of a directory's marks and its stamp was written. An entry of an earlier bundle has only the
+// stamp. For a scratch directory, which has neither, it uses the time of the directory itself.
 func unusedFor(dir string) time.Duration {
 	var last time.Time
 	for _, file := range []string{filepath.Join(dir, markName), markBeside(dir), filepath.Join(dir, stampName)} {
@@ -43,10 +46,11 @@ func unusedFor(dir string) time.Duration {
 	return time.Since(last)
 }
 
-// Keep marks the entry that has a file, and returns the guard that keeps it for as long as an apply runs. For any other file, that is the
-// zero value. Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command.
+// Keep returns the guard that protects the store entry which contains file, for as long as an apply runs. For a file outside the store, it
+// returns the zero value. If the entry was last marked over an hour ago, Keep marks it, and waits at most ten seconds for its file lock.
 //
-// The guard needs no turn: after the mark, no eviction can be under way.
+// Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command. The guard has no
+// turn to wait for: after the mark, no eviction can be under way.
 func Keep(ctx context.Context, file string) inuse.Guard {
 	e, isInStore := entryOf(file)
 	if !isInStore {
@@ -64,7 +68,8 @@ func Keep(ctx context.Context, file string) inuse.Guard {
 	return inuse.Guard{Dir: e.dir}
 }
 
-// entryOf finds no entry of an exported store, which has no locks.
+// entryOf returns the store entry that contains file, after resolving symbolic links. It recognizes an entry by its file KEY.lock, so it
+// finds none in an unpacked bundle.
 func entryOf(file string) (_ entry, isInStore bool) {
 	for path := fsutil.RealPath(file); path != filepath.Dir(path); path = filepath.Dir(path) {
 		dir := filepath.Dir(path)
@@ -75,8 +80,10 @@ func entryOf(file string) (_ entry, isInStore bool) {
 	return entry{}, false
 }
 
-// evict deletes what nobody has used for keepFor, except the needed entries and those of a running apply. A command takes an entry's lock
-// before it uses such an entry, so it either marks the entry first, or unpacks it again. What cannot be deleted stays.
+// evict deletes the directories of the store that have not been used for 30 days. It spares the needed entries, those of a running apply,
+// and those whose file lock is held. It ignores errors.
+//
+// A command takes the file lock before it uses such an old entry, so it either marks the entry first, or unpacks it again.
 func (s *Store) evict(needed []entry) {
 	found, _ := os.ReadDir(s.Dir)
 	for _, each := range found {

@@ -32,7 +32,8 @@ type Contents struct {
 	Sizes map[string]int64 `json:"sizes"`        // by path in the entry
 }
 
-// Export verifies and unpacks the tool, a mirror and further programs into the new directory Dir. archives has paths by SHA-256.
+// Export verifies and unpacks Terraform, the packages of a mirror and further programs into the new directory s.Dir. It returns the sizes
+// of their files. archives has the paths of the archives by SHA-256.
 func (s *Store) Export(ctx context.Context, archives map[string]string, mirror stage.Mirror, further ...stage.Program) (Exported, error) {
 	exported := Exported{}
 	var mutex sync.Mutex
@@ -49,7 +50,8 @@ func (s *Store) Export(ctx context.Context, archives map[string]string, mirror s
 	return exported, err
 }
 
-// export leaves the identity out of the stamp, so that equal archives give equal bytes.
+// export verifies and unpacks one entry, and returns the sizes of its files. It returns ErrMissing if archives has none of the entry's
+// checksums. The stamp gets no identity, so that equal archives give equal bytes.
 func (e entry) export(ctx context.Context, archives map[string]string) (Contents, error) {
 	i := slices.IndexFunc(e.checksums, func(sum string) bool { return archives[sum] != "" })
 	if i < 0 {
@@ -84,7 +86,8 @@ func (x Exported) check(entries ...entry) error {
 	return nil
 }
 
-// checkPrograms returns ErrIncomplete for the first entry whose program cannot run. Other files may have names that begin like its own.
+// checkPrograms returns ErrIncomplete for the first entry whose program is not executable. Other files may have names that begin like the
+// program's, so one executable file among them suffices. Modules pass.
 func (x Exported) checkPrograms(entries []entry) error {
 	for _, e := range entries {
 		var err error
@@ -104,7 +107,8 @@ func (x Exported) checkPrograms(entries []entry) error {
 	return nil
 }
 
-// identifyExported returns which of its checksums a module's archive has. No identity vouches for an exported one.
+// identifyExported hashes the archive of a module in an unpacked bundle, and returns its SHA-256. It returns ErrMismatch unless that is one
+// of the entry's checksums. No identity vouches for an exported archive, so it is read each time.
 func (e entry) identifyExported(archive string) (string, error) {
 	sum, err := provider.FileSHA256(archive)
 	if err == nil && !slices.Contains(e.checksums, sum) {
@@ -116,6 +120,8 @@ func (e entry) identifyExported(archive string) (string, error) {
 	return sum, nil
 }
 
+// compare returns an error unless dir has each listed file with its recorded size. It also fails if c lists no file. Further files do not
+// matter.
 func (c Contents) compare(dir string) error {
 	if len(c.Sizes) == 0 {
 		return fmt.Errorf("it does not list %s", dir)

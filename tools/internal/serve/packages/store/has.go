@@ -7,17 +7,20 @@ import (
 	"rules_tf_mirror/tools/internal/serve/packages/stage"
 )
 
-// HasPackage reports whether Packages needs no further archive. It reads an archive that is not unpacked yet.
+// HasPackage reports whether the store can supply a provider without a download: it is unpacked and intact, or an archive has its checksum.
+// In the second case, HasPackage reads the whole archive.
 func (s *Store) HasPackage(ctx context.Context, p stage.Package) bool {
 	return s.has(ctx, s.packageEntry(p))
 }
 
-// HasProgram is HasPackage for FurtherProgram, or for the tool.
+// HasProgram reports whether a program is unpacked and intact, or an archive has its checksum. In the second case, it reads the whole
+// archive.
 func (s *Store) HasProgram(ctx context.Context, p stage.Program) bool {
 	return s.has(ctx, s.programEntry(p))
 }
 
-// HasModule is HasPackage for Module.
+// HasModule reports whether a module is in the store and intact, or an archive has its checksum. In the second case, it reads the whole
+// archive.
 func (s *Store) HasModule(ctx context.Context, m stage.RemoteModule) bool {
 	return s.has(ctx, s.moduleEntry(m))
 }
@@ -26,10 +29,11 @@ func (s *Store) has(ctx context.Context, e entry) bool {
 	return e.isIntact() || s.Archives.check(ctx, e, nil) == nil
 }
 
-// HasArchive reports whether some file claims a checksum. It reads none.
+// HasArchive reports whether a bundle or cache has a file that is named after the checksum. It does not verify that file.
 func (s *Store) HasArchive(sha256 string) bool { return len(s.Archives.find([]string{sha256})) > 0 }
 
-// MissingArchives names the packages and programs whose checksums no file claims. It reads none.
+// MissingArchives returns the names of the packages and programs for which no bundle or cache has an archive, even if they are unpacked. It
+// verifies no archive.
 func (s *Store) MissingArchives(mirror stage.Mirror, further []stage.Program) (names []string) {
 	for _, e := range s.allEntries(mirror, further) {
 		if len(s.Archives.find(e.checksums)) == 0 {
@@ -39,14 +43,14 @@ func (s *Store) MissingArchives(mirror stage.Mirror, further []stage.Program) (n
 	return names
 }
 
-// TouchArchives is Archives.Touch for all packages and programs.
+// TouchArchives sets the modification time of the archives of all packages and programs to now; see Archives.Touch.
 func (s *Store) TouchArchives(mirror stage.Mirror, further []stage.Program) {
 	for _, e := range s.allEntries(mirror, further) {
 		s.Archives.Touch(e.checksums...)
 	}
 }
 
-// WithArchives returns a store that first looks in another directory.
+// WithArchives returns a copy of the store that looks for archives in dir first.
 func (s *Store) WithArchives(dir string) *Store {
 	other := *s
 	other.Archives = slices.Concat([]string{dir}, s.Archives)

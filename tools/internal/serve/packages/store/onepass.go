@@ -19,7 +19,8 @@ const tailSize = 256 << 10
 
 var errOutOfOrder = errors.New("the archive cannot be read in one pass")
 
-// extractOnce unpacks an ordinary zip while it verifies it, which saves a copy. After an error, the files in dir may be anyone's.
+// extractOnce unpacks an ordinary zip into dir while it verifies it, which saves a copy, and returns the hash of its files. After an error,
+// dir may have unverified files, which the caller must delete.
 func extractOnce(ctx context.Context, program string, archive candidate, dir string) (provider.Hash, error) {
 	file, err := os.Open(archive.path)
 	if err != nil {
@@ -48,6 +49,7 @@ type onePass struct {
 	sum      hash.Hash
 }
 
+// newOnePass reads the last 256 KiB of file into memory, and returns a reader that has not hashed anything yet.
 func newOnePass(ctx context.Context, file *os.File) (*onePass, error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -61,7 +63,8 @@ func newOnePass(ctx context.Context, file *os.File) (*onePass, error) {
 
 func (p *onePass) tailStart() int64 { return p.size - int64(len(p.tail)) }
 
-// ReadAt is not safe for parallel calls.
+// ReadAt serves an offset in the tail from memory. Before the tail, it reads forward and hashes every byte up to the end of buffer, and
+// returns errOutOfOrder for an offset that it has passed. It is not safe for parallel calls.
 func (p *onePass) ReadAt(buffer []byte, offset int64) (int, error) {
 	switch {
 	case p.ctx.Err() != nil:
@@ -81,7 +84,8 @@ func (p *onePass) ReadAt(buffer []byte, offset int64) (int, error) {
 	return n, err
 }
 
-// verify hashes the rest. If it succeeds, every read has returned the bytes of the archive with that checksum.
+// verify hashes the rest of the file, and returns ErrMismatch unless the whole has the checksum sha256. If it succeeds, every read has
+// returned the bytes of the archive with that checksum.
 func (p *onePass) verify(sha256 string) error {
 	rest, err := io.Copy(io.Discard, p.unread)
 	if err != nil {

@@ -46,7 +46,7 @@ type Store struct {
 	Exported Exported `json:"exported,omitempty"` // nil unless Dir is part of an unpacked bundle
 }
 
-// Program returns where Packages puts the tool.
+// Program returns the path at which Packages puts the default version of Terraform or OpenTofu. The file need not exist yet.
 func (s *Store) Program() string {
 	name := string(s.Tool)
 	if strings.HasPrefix(s.Platform, "windows_") {
@@ -55,7 +55,8 @@ func (s *Store) Program() string {
 	return filepath.Join(s.toolEntry().dir, filesName, name)
 }
 
-// WithoutTool returns the store for a command that runs another version of the tool. A nil store stays nil.
+// WithoutTool returns a copy of the store whose Packages does not unpack the default version of Terraform, for a command that runs another
+// version. A nil store stays nil.
 func (s *Store) WithoutTool() *Store {
 	if s == nil {
 		return nil
@@ -65,25 +66,27 @@ func (s *Store) WithoutTool() *Store {
 	return &other
 }
 
-// PathOf returns where FurtherProgram puts a program.
+// PathOf returns the path at which FurtherProgram puts the executable of a program. The file need not exist yet.
 func (s *Store) PathOf(p stage.Program) string {
 	return filepath.Join(s.programEntry(p).dir, filesName, p.File)
 }
 
-// FurtherProgram unpacks a program.
+// FurtherProgram verifies and unpacks a locked program, such as another version of Terraform, unless the store has it intact.
 func (s *Store) FurtherProgram(ctx context.Context, p stage.Program, _ *printer.Printer) error {
 	return s.fillAll(ctx, []entry{s.programEntry(p)})
 }
 
-// Stamp returns where Packages puts the stamp of a package.
+// Stamp returns the path at which Packages puts the package.json of a provider. The file need not exist yet.
 func (s *Store) Stamp(p stage.Package) string { return filepath.Join(s.packageEntry(p).dir, stampName) }
 
-// Packages unpacks packages and the tool, in parallel.
+// Packages verifies and unpacks the providers, and the default version of Terraform if one is locked, in parallel. It omits what the store
+// has intact. It downloads nothing, and returns ErrMissing or ErrMismatch for an unusable archive.
 func (s *Store) Packages(ctx context.Context, packages []stage.Package, _ *printer.Printer) error {
 	return s.fillAll(ctx, s.withTool(packages))
 }
 
-// Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
+// Module verifies a module's archive and copies it into the store, unless the store has it intact. It returns m with the path and the facts
+// of that copy. The archive may be the server's or the one that the helper has packed, which have the same files.
 func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ *printer.Printer) (stage.RemoteModule, error) {
 	e := s.moduleEntry(m)
 	if err := s.fillAll(ctx, []entry{e}); err != nil {
@@ -101,7 +104,8 @@ func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ *printer.Pri
 	return m, nil
 }
 
-// KnownHash returns the h1: checksum that was computed while a package was unpacked, if it still holds, or else the zero value.
+// KnownHash returns the h1: checksum that was computed when the provider was unpacked. It returns the zero value unless the entry is
+// intact, or complete in an exported store. It never hashes the files.
 func (s *Store) KnownHash(p stage.Package) (hash provider.Hash) {
 	switch e := s.packageEntry(p); {
 	case s.Exported.check(e) == nil:
@@ -112,16 +116,20 @@ func (s *Store) KnownHash(p stage.Package) (hash provider.Hash) {
 	return hash
 }
 
-// IsDueBehind reports whether .terraform/providers links to an entry that Packages has to unpack again, mark as used, or refuse.
+// IsDueBehind reports whether providersDir, which is .terraform/providers, links the provider to its entry in this store, and that entry is
+// not ready. Packages then has to unpack it again, mark it as used, or refuse it.
 func (s *Store) IsDueBehind(providersDir string, p stage.Package) bool {
 	e := s.packageEntry(p)
 	installed := filepath.Join(providersDir, s.subdirOf(p))
 	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !s.isReady(e)
 }
 
-// CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of a program, that is not there or has another size.
-// sizes is by SHA-256. A job needs few of the archives, so their checksums are left to the command that unpacks them.
-// An exported store has no archives, and returns ErrIncomplete for such a file, or for a program that cannot run.
+// CheckArchives returns ErrMissing or ErrMismatch for each package of the mirror, and each program, whose archive is missing or damaged. It
+// accepts an archive unread if it has the size that sizes records for its SHA-256. A job needs few of the archives, so their checksums are
+// left to the command that unpacks them.
+//
+// An exported store has no archives. There, it returns ErrIncomplete for a file that is missing or has another size, and for a program that
+// cannot run.
 func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64, further ...stage.Program) error {
 	entries := s.allEntries(mirror, further)
 	if s.Exported != nil {
@@ -137,6 +145,8 @@ func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes ma
 	return nil
 }
 
+// allEntries returns the entries of the default version of Terraform, the mirror's providers, the available further programs, and the
+// mirror's modules.
 func (s *Store) allEntries(mirror stage.Mirror, further []stage.Program) []entry {
 	entries := s.withTool(mirror.Packages)
 	for _, p := range further {
@@ -150,6 +160,7 @@ func (s *Store) allEntries(mirror stage.Mirror, further []stage.Program) []entry
 	return entries
 }
 
+// withTool returns the entries of the providers, preceded by the entry of Terraform's default version if one is locked.
 func (s *Store) withTool(packages []stage.Package) (entries []entry) {
 	if s.ToolSHA256 != "" {
 		entries = append(entries, s.toolEntry())
@@ -176,6 +187,8 @@ func (s *Store) packageEntry(p stage.Package) entry {
 	return s.zipEntry(p.Source+" "+p.Version, p.SHA256, fetch.ProviderPrefix+filepath.Base(p.Source), s.subdirOf(p))
 }
 
+// zipEntry returns the entry that unpacks the archive with the checksum sha256 into KEY/mirror/SUBDIR. KEY is a digest of the checksum and
+// subdir. program is how the name of the executable begins.
 func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
 	return entry{
 		name: name, dir: filepath.Join(s.Dir, digest.Of(sha256, subdir)), checksums: []string{sha256}, program: program,
@@ -192,6 +205,8 @@ func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
 	}
 }
 
+// unzip unpacks a verified archive into dir, and returns its h1: checksum if the program is a provider, or else "". If the fast extraction
+// fails for another reason than the disk, it tries unzipUnusual.
 func unzip(ctx context.Context, program, archive, dir string) (h1 string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", err
@@ -206,6 +221,7 @@ func unzip(ctx context.Context, program, archive, dir string) (h1 string, err er
 	return hash.String(), nil
 }
 
+// unzipUnusual empties dir, and unpacks an archive with the general extraction, which is slower. For a provider, it then hashes the files.
 func unzipUnusual(ctx context.Context, program, archive, dir string) (provider.Hash, error) {
 	if err := os.RemoveAll(dir); err != nil {
 		return provider.Hash{}, err
@@ -216,8 +232,8 @@ func unzipUnusual(ctx context.Context, program, archive, dir string) (provider.H
 	return provider.HashDir(dir)
 }
 
-// moduleEntry keeps the archive, of which each call unpacks its own copy. It first compares the files with the content hash, since that
-// may be all that the check of the lock has confirmed.
+// moduleEntry returns the entry of a module. That entry keeps the archive itself, of which each call unpacks its own copy. Filling it first
+// compares the archive's files with the content hash, since that hash may be all that the check of the lock file has confirmed.
 func (s *Store) moduleEntry(m stage.RemoteModule) entry {
 	facts := packings(m.Package)
 	return entry{

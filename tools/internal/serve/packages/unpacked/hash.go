@@ -11,8 +11,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Hash returns the h1: checksum, and fails if the package has changed since Bazel unpacked it. A large provider takes seconds,
-// so the result is kept while the files keep their Identity.
+// Hash returns the h1: checksum of the package, and fails if it has changed since Bazel unpacked it. It returns p.KnownHash if that is set.
+// Hashing a large provider takes seconds, so Hash keeps its result in the user's cache for as long as the files keep their Identity.
 func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	if p.KnownHash != (provider.Hash{}) {
 		return p.KnownHash, nil
@@ -25,7 +25,8 @@ func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	return HashOnce(note, compute)
 }
 
-// Extract is fetch.Extract that notes a provider's h1: checksum, so that the first Package.Hash need not read the files again.
+// Extract unpacks an archive into dir with fetch.Extract. For a provider, it saves the h1: checksum in the user's cache, so that the first
+// Package.Hash need not read the files again.
 func Extract(program, archive, dir string) error {
 	hash, err := fetch.Extract(program, archive, dir)
 	if err != nil || !strings.HasPrefix(program, "terraform-provider-") {
@@ -37,9 +38,10 @@ func Extract(program, archive, dir string) error {
 	return nil
 }
 
-// notePath holds only for the very files that were unpacked, also after Bazel has moved the repository into its cache.
+// notePath returns the path of the file in the user's cache that keeps the h1: checksum of dir. Its name depends on the identity of the
+// files, so it holds only for the very files that were unpacked, also after Bazel has moved the repository into its cache.
 //
-// The note is in the user's cache. In the repository, it would travel with a vendored or restored copy.
+// The file is not in the repository, because there it would travel with a vendored or restored copy.
 func notePath(repository, dir string) (string, error) {
 	files, err := Identity(dir)
 	if err != nil {
@@ -50,7 +52,7 @@ func notePath(repository, dir string) (string, error) {
 	return filepath.Join(notes, digest.Of(files, behindLinks, digest.Stat(filepath.Join(repository, fetch.ArchiveTail)))), err
 }
 
-// HashOnce is fsutil.Once for a hash.
+// HashOnce returns the hash that the file note has. If there is none, it calls compute and saves the result there, as fsutil.Once does.
 func HashOnce(note string, compute func() (provider.Hash, error)) (provider.Hash, error) {
 	text, err := fsutil.Once(note, func() ([]byte, error) {
 		hash, err := compute()

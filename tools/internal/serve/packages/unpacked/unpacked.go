@@ -27,7 +27,8 @@ type Package struct {
 	KnownHash provider.Hash // optional; what a bundle has computed for these very files
 }
 
-// Find returns the package beside a stamp.
+// Find returns the provider in the directory `mirror` beside a stamp. It takes the source, version and platform from the names of the
+// directories, and fails unless there is exactly one package.
 func Find(stamp string, tool provider.Tool) (p Package, err error) {
 	if p.PluginDir, err = (stage.Package{Stamp: stamp}).PluginDir(); err != nil {
 		return p, err
@@ -47,13 +48,13 @@ func Find(stamp string, tool provider.Tool) (p Package, err error) {
 	return p, err
 }
 
-// In returns the place of the package in a directory with the layout of a plugin cache.
+// In returns the path dir/HOST/NAMESPACE/TYPE/VERSION/PLATFORM, which the package has in a plugin cache.
 func (p Package) In(dir string) string {
 	return filepath.Join(dir, p.Source.String(), p.Version.String(), p.Platform)
 }
 
-// LinkInto adds the package to with_mirror's own plugin cache, in place of whatever a restored cache has there. Parallel inits would race
-// to do so.
+// LinkInto puts a symbolic link to the package into with_mirror's own plugin cache, in place of whatever a restored cache has there.
+// Otherwise parallel inits would race to install it. It is no error if the link cannot be created.
 func (p Package) LinkInto(ctx context.Context, cache string) error {
 	link := p.In(cache)
 	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
@@ -72,12 +73,13 @@ func (p Package) LinkInto(ctx context.Context, cache string) error {
 	return nil
 }
 
-// ZipHash returns the zh: checksum of the archive that Bazel has verified.
+// ZipHash returns the zh: checksum of the archive that Bazel has verified, as the stamp records it.
 func (p Package) ZipHash() provider.Hash {
 	var stamp struct{ SHA256 string }
 	fsutil.LoadJSON(p.Stamp, &stamp)
 	return provider.ZipHash(stamp.SHA256)
 }
 
-// CacheDir creates one of with_mirror's directories in the user's cache, or in its substitute if that cannot be written.
+// CacheDir creates the named directory of with_mirror in the user's cache, or in its substitute if that cannot be written, and returns its
+// path.
 func CacheDir(name string) (string, error) { return onpath.PrivateDir(name) }
