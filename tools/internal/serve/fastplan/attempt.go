@@ -17,10 +17,10 @@ type attempt struct {
 	stdout, stderr string // held back
 	progress       string // passed on to standard output
 	lacksSchema    bool
-	signaled       bool // no context tells of a signal while terraform is in the foreground
+	signaled       bool // a signal has arrived; no context tells that while Terraform is in the foreground
 }
 
-// attached prepares a process that uses the proxies.
+// attached returns Terraform's unstarted process for line, with the proxies added to TF_REATTACH_PROVIDERS.
 func (p *Planner) attached(ctx context.Context, line tfcli.CommandLine) *exec.Cmd {
 	cmd := p.Root.Command(ctx, line)
 	environ := process.Env(cmd.Env)
@@ -28,6 +28,8 @@ func (p *Planner) attached(ctx context.Context, line tfcli.CommandLine) *exec.Cm
 	return cmd
 }
 
+// try runs a command with the proxies, and waits for it even if ctx ends. It holds standard error back from the first diagnostic on, and
+// notes whether Terraform has missed the schema of a type.
 func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) attempt {
 	stderr := heldlog.Hold(p.facts.Stderr, tfcli.FirstDiagnostic, "")
 	cmd := p.attached(context.WithoutCancel(ctx), line)
@@ -38,7 +40,8 @@ func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) attempt {
 	return a
 }
 
-// runHeld runs a command in the foreground. With HoldsResult it keeps the plan back, and omits the progress of an earlier attempt.
+// runHeld runs cmd in the foreground, and notes whether a signal has arrived meanwhile. With HoldsResult, it passes on the progress on
+// standard output, except the lines in earlier, and returns the plan's text instead of printing it.
 func (p *Planner) runHeld(cmd *exec.Cmd, earlier string) (a attempt) {
 	var stdout *heldlog.Log
 	if p.facts.HoldsResult {

@@ -26,12 +26,13 @@ var knownFlags = map[string][]string{
 	"validate": {"compact-warnings", "json", "no-color", "no-tests", "test-directory"},
 }
 
-// OnlyReads reports whether a command makes or shows a plan. Run and Prepare give no other the proxies.
+// OnlyReads reports whether a command is `plan` or `show FILE`. Run and Prepare use the proxies for no other command.
 func OnlyReads(line tfcli.CommandLine) bool {
 	return line.Command == "plan" || line.Command == "show" && line.File() != ""
 }
 
-// check returns why a command must take the plain path, as far as that is known before any provider starts.
+// check returns why a command must run without the proxies, as far as that is known before any provider starts: the result of
+// checkInvocation, CheckRoot or checkRepeatable, or a file for `show` that is encrypted or is no plan.
 func (p *Planner) check(line tfcli.CommandLine) error {
 	if err := checkInvocation(line, p.facts.Environ); err != nil {
 		return err
@@ -48,6 +49,7 @@ func (p *Planner) check(line tfcli.CommandLine) error {
 	return nil
 }
 
+// checkInvocation returns an error if the command has a flag outside knownFlags, or if TF_LOG* or TF_REATTACH_PROVIDERS is set.
 func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 	if unknown := line.Without(knownFlags[line.Command]...).Flags; len(unknown) > 0 {
 		return fmt.Errorf("-%s is set", unknown[0].Name)
@@ -61,7 +63,8 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 	return nil
 }
 
-// checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
+// checkRepeatable returns an error if a second run of the command might not get the same inputs, or could not discard the first run's
+// outputs. That is the case if a flag names a pipe or another file that is not regular, and if a plan would prompt for a variable.
 func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
 		file := fsutil.Absolute(p.facts.Dir, f.Value)
@@ -82,14 +85,15 @@ func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	return err
 }
 
-// IsStream reports whether opening a file twice may give different content. On macOS, /dev/stdin and /dev/fd/N keep their
-// offset even if they refer to a regular file.
+// IsStream reports whether opening a file twice may give different content: it exists and is not a regular file, or it is /dev/stdin or
+// /dev/fd/N. On macOS, the last two keep their offset even if they refer to a regular file.
 func IsStream(file string) bool {
 	isDescriptor := file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
 	info, err := os.Stat(file)
 	return isDescriptor || err == nil && !info.Mode().IsRegular()
 }
 
+// checkOverrides returns an error if dev_overrides or TF_REATTACH_PROVIDERS replaces any provider.
 func checkOverrides(d Description) error {
 	if len(d.Overridden) > 0 {
 		return fmt.Errorf("%s has a development override", d.Overridden[0])
@@ -97,7 +101,9 @@ func checkOverrides(d Description) error {
 	return nil
 }
 
-// CheckRoot returns why the tool must not get ReattachVariable for a root. backends are those that init may reach besides.
+// CheckRoot returns why Terraform must not get TF_REATTACH_PROVIDERS for a root module, or nil. The reasons are a backend that may plan
+// remotely, an overridden provider, and any access to a state that may start a program, which would inherit the variable. backends are
+// further backends that init may reach.
 func CheckRoot(d Description, backends ...config.StateAccess) error {
 	if d.Backend.IsHosted() {
 		return errors.New("the backend may plan remotely")

@@ -19,12 +19,13 @@ import (
 type Planner struct {
 	Root Root
 
-	facts   Description       // of the last command
-	proxies *schemacache.Live // likewise; nil if it took the plain path
-	types   []string          // that the proxies were asked to serve
+	facts   Description       // of the root module at the last command
+	proxies *schemacache.Live // of the last command; nil if it ran without them
+	types   []string          // the resource and data source types that the proxies were asked to serve
 }
 
-// Run runs any command in the foreground, and returns its exit code. A signal reaches terraform, and does not kill it.
+// Run runs any command in the foreground, with the proxies if Prepare allows that, and returns its exit code. A signal reaches Terraform,
+// and does not kill it. If fast plans are enabled and the command saves a plan, Run notes the size of its state for the next decision.
 func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	isFast, err := p.Prepare(ctx, line)
 	if err != nil {
@@ -44,7 +45,9 @@ func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) 
 	return p.facts.RunProtected(p.Root.Command(context.WithoutCancel(ctx), line))
 }
 
-// Prepare starts the proxies if a command may use them, and gains by it. It fails only if the context has ended.
+// Prepare closes the proxies of the previous command, and starts new ones if fast plans are enabled, and this command may use them and
+// gains by them. isFast says whether they run. The reason why not goes to the debug log, and to the user if TFMIRROR_FAST_PLANS asks for
+// it. Prepare fails only if the context has ended.
 func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast bool, err error) {
 	p.Close()
 	p.facts = p.Root.Describe()
@@ -65,8 +68,9 @@ func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast b
 	return p.proxies != nil, nil
 }
 
-// RunFast runs a command with the proxies of Prepare. If terraform misses a type, as when the state has changed since it was
-// read, RunFast discards what the command has written and runs it again without them.
+// RunFast runs a command with the proxies that Prepare has started, prints its result, and returns its exit code. If Terraform misses a
+// type, as when the state has changed since it was read, RunFast deletes the files that the command has written, and runs it again without
+// the proxies. After an interruption, it does not run it again.
 func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	plans := p.outputs(line, "out")
 	all := p.outputs(line, "out", "generate-config-out")
@@ -96,7 +100,9 @@ func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, err
 	return plain.code, plain.err
 }
 
-// lacksTypes reports whether plans were made from a state with a type that was not served. With -target that is no error.
+// lacksTypes reports whether any of the plan files was made from a state with a type that the proxies have not served. Under -target,
+// Terraform reports no error for that. For an encrypted plan, lacksTypes reads the current state instead. If it can read neither, it
+// returns true.
 func (p *Planner) lacksTypes(ctx context.Context, plans []string) bool {
 	for _, file := range plans {
 		state, err := tfcli.ReadPlanStates(file)
@@ -116,7 +122,8 @@ func (p *Planner) lacksTypes(ctx context.Context, plans []string) bool {
 	return false
 }
 
-// ShowPlan returns the JSON of a plan file, without the warnings around it. It uses the proxies that have served the plan.
+// ShowPlan runs `show -json` for a plan file, and returns the JSON without the warnings around it. It uses the proxies that have served the
+// plan, if any. If they lack a type, it closes them and runs the command again.
 func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, error) {
 	p.facts = p.Root.Describe()
 	line := tfcli.Command("show", file).With(tfcli.Switch("json"), tfcli.Switch("no-color"))
@@ -136,6 +143,7 @@ func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, e
 	return p.readPlan(p.Root.Command(ctx, line), p.facts.Stderr)
 }
 
+// readPlan runs show, passes its standard error on to stderr, and returns the JSON object in its standard output.
 func (p *Planner) readPlan(show *exec.Cmd, stderr io.Writer) (object json.RawMessage, err error) {
 	messages, finish, err := process.Collect(stderr)
 	if err != nil {
@@ -153,7 +161,7 @@ func (p *Planner) readPlan(show *exec.Cmd, stderr io.Writer) (object json.RawMes
 	return object, nil
 }
 
-// Close ends the proxies and their providers.
+// Close ends the proxies and their providers, if there are any. The Planner can still run further commands.
 func (p *Planner) Close() {
 	if p.proxies != nil {
 		p.proxies.Close()
@@ -161,12 +169,14 @@ func (p *Planner) Close() {
 	}
 }
 
-// accept ends a command whose result stands.
+// accept prints the standard error that was held back, and ends the provider processes. The proxies stay, so that ShowPlan can use their
+// schemas.
 func (p *Planner) accept(held string) {
 	process.Print(p.facts.Stderr, held)
 	p.proxies.Release()
 }
 
+// announceRetry tells the user that the command runs again without the proxies.
 func (p *Planner) announceRetry() {
 	p.facts.sayNotUsed(fmt.Sprintf("%s needs the schema of another type. Running it again.", p.facts.Tool))
 }

@@ -11,6 +11,7 @@ import (
 // outputs has the files that a command may write, each with its digest.Stat from before.
 type outputs map[string]string
 
+// outputs returns the files that the named flags of a command specify, with their present state. Call it before the command runs.
 func (p *Planner) outputs(line tfcli.CommandLine, flags ...string) outputs {
 	files := outputs{}
 	for _, f := range line.Only(flags...) {
@@ -20,7 +21,7 @@ func (p *Planner) outputs(line tfcli.CommandLine, flags ...string) outputs {
 	return files
 }
 
-// written returns the regular files that the command has written.
+// written returns those of the files that are regular, and were created or changed since Planner.outputs.
 func (o outputs) written() (files []string) {
 	for file, before := range o {
 		if info, err := os.Lstat(file); err == nil && info.Mode().IsRegular() && digest.Stat(file) != before {

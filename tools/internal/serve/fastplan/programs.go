@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
+// accessTo returns the type of a backend, which is local by default, and the names of its settings that are not null.
 func accessTo(b tfcli.Backend) config.StateAccess {
 	access := config.StateAccess{Type: cmp.Or(b.Type, tfcli.Local)}
 	for name, value := range b.Config {
@@ -23,8 +24,11 @@ func accessTo(b tfcli.Backend) config.StateAccess {
 	return access
 }
 
-// mayStartProgram is false for the backends, key providers and encryption methods that are known to start no program of the user's
-// choice. Such a program may run terraform in another directory, which would attach to this root's providers.
+// mayStartProgram reports whether a backend, key provider or encryption method may start a program of the user's choice. Such a program may
+// run Terraform in another directory, which would attach to this root module's providers.
+//
+// It returns true for every type that it does not know. For Google's types, the answer depends on whether executables are allowed, and for
+// those of AWS on whether a credential_process may be configured.
 func mayStartProgram(access config.StateAccess, environ process.Env, dir string) bool {
 	switch access.Type {
 	case tfcli.Local, "consul", "http", "pg", "openbao", "pbkdf2", "aes_gcm", "unencrypted":
@@ -41,7 +45,8 @@ func mayStartProgram(access config.StateAccess, environ process.Env, dir string)
 	return true
 }
 
-// hasCredentialProcess looks at all AWS profiles, since one can take its credentials from another.
+// hasCredentialProcess reports whether AWS's config or credentials file mentions credential_process anywhere. It does not look at the
+// selected profile alone, since one profile can take its credentials from another.
 func hasCredentialProcess(environ process.Env, dir string) bool {
 	home := environ.Get("HOME")
 	if home == "" {

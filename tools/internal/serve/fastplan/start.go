@@ -19,10 +19,12 @@ import (
 // builtIn is the provider inside terraform.
 const builtIn = "terraform.io/builtin/terraform"
 
-// builtInTypes are its types.
+// builtInTypes are the types of the provider builtIn.
 var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
 
-// start starts the proxies for a command, or returns why they must be closed. A root without providers needs none.
+// start checks that a command gains by the proxies and may use them, starts the providers, reads the state, and sets p.proxies to proxies
+// that serve the needed types. The mode Always omits the check of the gain. After an error, which is the reason for a plain run, the caller
+// must call Close. For a root module without providers, start does nothing.
 func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if len(p.facts.Config.Constraints) == 0 {
 		return nil
@@ -57,6 +59,7 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	return nil
 }
 
+// newProxies returns an empty set of proxies, whose providers will get the directory and the environment of Terraform's process.
 func (p *Planner) newProxies(ctx context.Context, line tfcli.CommandLine) *schemacache.Live {
 	plain := p.Root.Command(ctx, line)
 	return schemacache.NewLive(schemacache.LiveOptions{
@@ -64,7 +67,8 @@ func (p *Planner) newProxies(ctx context.Context, line tfcli.CommandLine) *schem
 	})
 }
 
-// serve offers the types of the configuration and of a state.
+// serve has the proxies serve the types of the configuration, of its moved blocks and of state. It fails if no provider has one of the
+// configuration's types, because Terraform needs all names to suggest the right one.
 func (p *Planner) serve(state tfcli.State) error {
 	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
 	if err := p.proxies.Serve(p.types); err != nil {
@@ -86,7 +90,8 @@ func (p *Planner) required() (sources []string) {
 	return sources
 }
 
-// startProviders starts the providers of the configuration while it reads the state, and then those that only the state needs.
+// startProviders starts the providers of the configuration while it reads the state, and then starts those that only the state needs. It
+// returns that state.
 func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -102,7 +107,7 @@ func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (s
 	return state, p.add(ctx, slices.DeleteFunc(state.Providers(), isCovered))
 }
 
-// add verifies providers, and starts them.
+// add verifies the installed packages of the providers in sources, starts them, and adds them to the proxies.
 func (p *Planner) add(ctx context.Context, sources []string) error {
 	packages, err := p.Root.Verified(ctx, sources)
 	if err != nil {
@@ -111,7 +116,7 @@ func (p *Planner) add(ctx context.Context, sources []string) error {
 	return p.proxies.Add(ctx, packages)
 }
 
-// state returns the state whose types a command needs.
+// state returns the state whose types a command needs: the current state for `plan`, and the states in the plan file for `show`.
 func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.State, error) {
 	if line.Command == "plan" {
 		state, err := p.Root.State(ctx)

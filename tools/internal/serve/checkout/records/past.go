@@ -30,8 +30,8 @@ func (r *Reader) PlaceOf(dir string) (p tfversions.Place, isKnown bool) {
 	return p, err == nil
 }
 
-// LastVersion returns the version of a provider that the directory has had last, as tfversions.Checkout.LastVersion finds it. Call it only
-// if PlaceOf knows the directory's place.
+// LastVersion returns the version of a provider in the latest commit in which the directory had it, or "". It is only for advice, because a
+// clone may lack that commit. Call it only if PlaceOf knows the directory's place.
 func (r *Reader) LastVersion(ctx context.Context, dir string, a provider.Address) string {
 	return r.checkout.LastVersion(ctx, dir, a)
 }

@@ -9,15 +9,16 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// Clone says of each file of the commit that was downloaded into a copy whether it is still unchanged. That tells the files of a commit
-// that is not locked from the files that a hook or a module has written.
+// Clone has the files of the commit that Git has downloaded into a copy, each with true if it is still unchanged. That tells the files of a
+// commit that is not locked from the files that a hook or a module has written.
 type Clone map[string]bool
 
-// ReadClone returns nil if a directory is no Git clone. Call it only for the copy of a Git source: the .git of an archive could
-// configure commands.
+// ReadClone asks Git which files of HEAD are unchanged in dir. It returns nil if dir is no Git clone, or Git fails. Call it only for the
+// copy of a Git source, because the .git of an archive could configure commands.
 func ReadClone(ctx context.Context, dir string) Clone { return ReadCopyOfClone(ctx, dir, dir) }
 
-// ReadCopyOfClone is ReadClone for a directory into which the files of a clone were copied, without its .git.
+// ReadCopyOfClone asks Git which files of the HEAD of clone are unchanged in dir, into which they were copied without .git. It returns nil
+// if clone is no Git clone, or Git fails.
 func ReadCopyOfClone(ctx context.Context, clone, dir string) Clone {
 	gitDir, err := filepath.Abs(filepath.Join(clone, ".git"))
 	if err != nil || !fsutil.Exists(gitDir) {

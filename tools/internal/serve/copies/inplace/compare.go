@@ -19,7 +19,7 @@ type Files map[string]string
 // LinkPrefix comes before the target of a link in Files.
 const LinkPrefix = "link to "
 
-// Fingerprint returns the files below a directory, except those in .git.
+// Fingerprint returns the SHA-256 of each file below dir, or the target of a symbolic link, except for those in .git.
 func Fingerprint(dir string) Files {
 	files := Files{}
 	for _, name := range fsutil.ListFiles(dir) {
@@ -28,6 +28,8 @@ func Fingerprint(dir string) Files {
 	return files
 }
 
+// fingerprintOf returns the SHA-256 of a file, or LinkPrefix and the target of a symbolic link. It returns "" if the file is missing or
+// unreadable.
 func fingerprintOf(file string) string {
 	if target, err := os.Readlink(file); err == nil {
 		return LinkPrefix + target
@@ -46,7 +48,7 @@ type Copy struct {
 	// IsOwn reports whether a file takes precedence over the package's, as one that Terragrunt generates does. It may be nil.
 	IsOwn func(name string) bool
 
-	// Executable is that of its Package, for Difference.LostModes. It may be nil.
+	// Executable has the sorted names of the package's executable files, for Difference.LostModes. It may be nil.
 	Executable []string
 
 	// TrustsDirectories lets Compare list the copy only if the identity of a directory has changed, as Git's untracked cache does. Some
@@ -58,7 +60,7 @@ func (c Copy) isOwn(name string) bool { return c.IsOwn != nil && c.IsOwn(name) }
 
 func (c Copy) path(name string) string { return filepath.Join(c.Dir, name) }
 
-// Matching returns the files that the copy has with the given content.
+// Matching returns those of files that the copy has with the same content.
 func (c Copy) Matching(files Files) Files {
 	matching := maps.Clone(files)
 	maps.DeleteFunc(matching, func(name, content string) bool { return fingerprintOf(c.path(name)) != content })
@@ -74,10 +76,11 @@ type Difference struct {
 	LostModes []string // files that are no longer executable, which is no edit
 }
 
-// Names returns all files that differ.
+// Names returns the edited, missing and extra files. It omits the files that have only lost their mode.
 func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing, d.Extra) }
 
-// Compare compares the copy with a package, apart from its own files.
+// Compare returns how the copy differs from the package that has files. It ignores the copy's own files, and further files that are not
+// configuration. It changes nothing in the copy, and keeps an index so that it need not hash an unchanged file again.
 func (c Copy) Compare(files Files) (d Difference) {
 	x := c.openIndex(files)
 	c.fingerprints(x, c.isOwn, func(name, packaged, found string, id fsutil.Identity) {

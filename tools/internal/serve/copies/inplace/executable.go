@@ -8,7 +8,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// executablesIn returns sorted names. The result is never nil, so a stamp can tell "none" from "not recorded".
+// executablesIn returns the sorted names of those of files that are regular and executable in dir. The result is never nil, so that a stamp
+// can tell "none" from "not recorded".
 func executablesIn(dir string, files Files) []string {
 	names := []string{}
 	for name := range files {
@@ -22,8 +23,9 @@ func executablesIn(dir string, files Files) []string {
 
 func isExecutable(file string) bool { return ownersMode(file)&0o100 != 0 }
 
-// RestoreExecutable makes files executable again, as after a CI artifact has lost their modes. It skips the copy's own files, and those
-// that a symbolic link leads to. It replaces a file instead of changing its mode, since it may be a hard link into Terragrunt's store.
+// RestoreExecutable makes the named files executable for whoever can read them, as after a CI artifact has lost their modes. It skips the
+// copy's own files, and those that a symbolic link leads to. It replaces a file instead of changing its mode, since it may be a hard link
+// into Terragrunt's store.
 func (c Copy) RestoreExecutable(names []string) error {
 	for _, name := range names {
 		file := c.path(name)
@@ -39,7 +41,8 @@ func (c Copy) RestoreExecutable(names []string) error {
 	return nil
 }
 
-// isReallyInside is false if the copy is a link, or a directory on the way to the file. A name from a stamp may also have "..".
+// isReallyInside reports whether name is a path inside the copy on which no symbolic link lies, including the copy itself. A name from a
+// stamp may also have "..".
 func (c Copy) isReallyInside(name string) bool {
 	inside := filepath.Join(fsutil.RealPath(filepath.Dir(c.Dir)), filepath.Base(c.Dir), name)
 	return filepath.IsLocal(name) && fsutil.RealPath(c.path(name)) == inside

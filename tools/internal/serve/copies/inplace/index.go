@@ -39,9 +39,10 @@ const (
 // unknown has an identity that no file has.
 var unknown = strings.Repeat("\x00", knownSize)
 
+// note returns the place in the user's cache where the copy's index is kept.
 func (c Copy) note() remember.Note { return remember.NoteOf("index", c.Dir) }
 
-// openIndex returns an index that has an entry for each of the files.
+// openIndex reads the copy's saved index, up to any damage, and adds an entry with an unknown hash for each of files that it lacks.
 func (c Copy) openIndex(files Files) *index {
 	x := &index{note: c.note(), entries: make([]entry, 0, len(files))}
 	var listed int
@@ -62,7 +63,7 @@ func (c Copy) openIndex(files Files) *index {
 	return x
 }
 
-// add adds the files that have no entry.
+// add adds an entry with an unknown hash for each of files that has none, and sorts the entries by name.
 func (x *index) add(files Files) {
 	old := x.entries
 	for name, content := range files {
@@ -73,8 +74,8 @@ func (x *index) add(files Files) {
 	slices.SortFunc(x.entries, func(a, b entry) int { return strings.Compare(a.name, b.name) })
 }
 
-// identify calls visit for the entries of the package, in order, with the identity of the file below a directory. A missing file is not
-// regular. isSettled says whether the identity may be recorded.
+// identify calls visit for each entry of the package, in order, unless skips is true for it. id is the identity of the file below top, and
+// is not regular for a missing file. isSettled says that the file is regular, and old enough for its identity to be recorded.
 func (x *index) identify(top string, skips func(name string) bool, visit func(e *entry, id fsutil.Identity, isSettled bool)) {
 	for rest := x.entries; len(rest) > 0; {
 		parent, _ := path.Split(rest[0].name)
@@ -98,7 +99,9 @@ func (x *index) identify(top string, skips func(name string) bool, visit func(e 
 	}
 }
 
-// fingerprints calls visit with the result of fingerprintOf for the files of an index's package, in the order of their names.
+// fingerprints calls visit for each file of the index's package that skips does not exclude, in the order of their names. packaged is the
+// package's fingerprint, and found that of the copy's file. It hashes only the files whose identity has changed, and saves the index
+// afterwards.
 func (c Copy) fingerprints(x *index, skips func(name string) bool, visit func(name, packaged, found string, id fsutil.Identity)) {
 	defer x.save()
 	x.identify(c.Dir, skips, func(e *entry, id fsutil.Identity, isSettled bool) {
@@ -114,8 +117,8 @@ func (c Copy) fingerprints(x *index, skips func(name string) bool, visit func(na
 	})
 }
 
-// indexBeforeMove records the files of a package that is about to become the copy, so that the next command need not hash them. Renaming
-// their directory keeps their identities, and until then nothing else writes to them.
+// indexBeforeMove saves the index of a package that is about to become the copy, with the hashes that the package already has. So the next
+// command need not hash the files. Renaming their directory keeps their identities, and until then nothing else writes to them.
 func (c Copy) indexBeforeMove(p Package) {
 	x := &index{note: c.note()}
 	x.add(p.Files)
@@ -127,12 +130,14 @@ func (c Copy) indexBeforeMove(p Package) {
 	x.save()
 }
 
+// record stores the identity and the SHA-256 of a file in its entry. It stores nothing for an unreadable file, which has no hash.
 func (x *index) record(e *entry, id fsutil.Identity, hash string) {
 	if identity := encode(id); identitySize+len(hash) == knownSize { // an unreadable file has no hash
 		e.known, x.isChanged = string(identity[:])+hash, true
 	}
 }
 
+// encode returns the device, inode, size and both times of a file, as the index stores them.
 func encode(id fsutil.Identity) (identity [identitySize]byte) {
 	for i, n := range [...]uint64{id.Device, id.Inode, uint64(id.Size), uint64(id.Modified), uint64(id.Changed)} {
 		binary.LittleEndian.PutUint64(identity[8*i:], n)
@@ -140,6 +145,7 @@ func encode(id fsutil.Identity) (identity [identitySize]byte) {
 	return identity
 }
 
+// save writes the index to its note, if record has changed any entry.
 func (x *index) save() {
 	if !x.isChanged {
 		return

@@ -4,5 +4,6 @@ package inplace
 
 import "io/fs"
 
-// mayBeLinked is false, since the number of links is unknown here, and Windows cannot rename a copy over an open or read-only file.
+// mayBeLinked is always false here, since the number of hard links is unknown, and Windows cannot rename a copy over an open or read-only
+// file.
 func mayBeLinked(fs.FileInfo) bool { return false }

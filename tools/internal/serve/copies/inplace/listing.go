@@ -10,7 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// others returns the files of the copy that a package lacks. x is the index for that package.
+// others returns the names of the copy's files that are not in files. x is the index for that package. With TrustsDirectories, it reuses
+// the previous result as long as no directory of the copy has changed.
 func (c Copy) others(files Files, x *index) []string {
 	list := func() []string {
 		return slices.DeleteFunc(fsutil.ListFiles(c.Dir), func(name string) bool { return files[name] != "" })
@@ -34,7 +35,7 @@ func (c Copy) others(files Files, x *index) []string {
 	return names
 }
 
-// digestOfNames changes with the names of the package's files.
+// digestOfNames returns a digest of the names of the package's files, which ignores their contents.
 func (x *index) digestOfNames() []byte {
 	digest := sha256.New()
 	var name []byte

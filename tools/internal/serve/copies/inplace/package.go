@@ -16,19 +16,20 @@ type Package struct {
 	IsShared   bool     // its files are copied instead of moved, so it can fill another copy
 }
 
-// Unpacked hashes the package in a directory.
+// Unpacked hashes the files in dir, and returns them as a Package that is not shared.
 func Unpacked(dir string) Package {
 	files := Fingerprint(dir)
 	return Package{Dir: dir, Files: files, Executable: executablesIn(dir, files)}
 }
 
-// Duplicate returns a package with its own copy of the files, in the same scratch space.
+// Duplicate copies the package's files to a new directory in the same scratch space, and returns that as a Package that is not shared.
 func (p Package) Duplicate() (Package, error) {
 	own := Package{Dir: unusedName(p.Dir), Files: p.Files, Executable: p.Executable}
 	return own, duplicate(p.Dir, own.Dir)
 }
 
-// put creates a file or directory of a copy by one rename, so a kill leaves no partial file there.
+// put moves the package's file or directory from to the place to in a copy. If the package is shared, it moves a duplicate instead. Either
+// way one rename creates it, so a kill leaves no partial file there.
 func (p Package) put(from, to string) error {
 	if !p.IsShared {
 		return move(from, to)
@@ -40,7 +41,8 @@ func (p Package) put(from, to string) error {
 	return move(next, to)
 }
 
-// duplicate keeps links and modes, unlike fsutil.Copy and os.CopyFS. It makes no hard links, since a module may write to its files.
+// duplicate copies a file, symbolic link or directory tree to a new path. It keeps links and modes, unlike fsutil.Copy and os.CopyFS. It
+// makes no hard links, since a module may write to its files.
 func duplicate(from, to string) error {
 	info, err := os.Lstat(from)
 	switch {

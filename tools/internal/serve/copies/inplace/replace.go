@@ -64,7 +64,8 @@ func (c Copy) Replace(old Files, p Package, aside string) (Result, error) {
 	return result, p.addMissing(p.Dir, c.Dir)
 }
 
-// IsAlteredBy reports whether Replace would do more than restore missing files of the old package.
+// IsAlteredBy reports whether Replace would do more than restore missing files of the old package: delete or set aside a file, add one that
+// is new in p, or fail. It changes nothing.
 func (c Copy) IsAlteredBy(old Files, p Package) bool {
 	obsolete, displaced, err := c.classify(old, p.Files, p.Dir)
 	for name, content := range p.Files {
@@ -81,8 +82,8 @@ func (c Copy) SetAside(aside string) (string, error) {
 	return aside, move(c.Dir, aside)
 }
 
-// Detach gives those files of a package that are hard links a content of their own, with the same mode. An edit in this copy or
-// under another name then stays where it was made. It skips the copy's own files.
+// Detach replaces each of files that is a hard link in the copy with an independent file of the same content and mode. An edit in this
+// copy, or under another name, then stays where it was made. It skips the copy's own files.
 func (c Copy) Detach(files Files) error {
 	for name := range files {
 		info, err := os.Lstat(c.path(name))
@@ -96,7 +97,11 @@ func (c Copy) Detach(files Files) error {
 	return nil
 }
 
-// classify returns the files to delete, and those to set aside.
+// classify decides what Replace does with each file of the copy. wanted are the files of the new package, which is unpacked in fresh.
+//
+// A file that already has the wanted content and mode stays. obsolete has the unchanged files of old, and the wanted files with another
+// mode. displaced has the edited files of either package, configuration that neither has, and files in the new package's way. The copy's
+// own files stay, and classify returns ErrInTheWay if one of them is in the way.
 func (c Copy) classify(old, wanted Files, fresh string) (obsolete, displaced []string, err error) {
 	for _, name := range fsutil.ListFiles(c.Dir) {
 		isPackaged := old[name] != "" || wanted[name] != "" || fsutil.IsRegular(filepath.Join(fresh, name)) // the disk may ignore case
@@ -122,12 +127,14 @@ func (c Copy) classify(old, wanted Files, fresh string) (obsolete, displaced []s
 	return obsolete, displaced, nil
 }
 
+// hasParentOf reports whether f has a file where name needs a directory, such as a for a/b/c.
 func (f Files) hasParentOf(name string) bool {
 	parent := path.Dir(name)
 	return parent != "." && (f[parent] != "" || f.hasParentOf(parent))
 }
 
-// removeEmptyParents keeps the directories that the new package has, since one of them may be a working directory.
+// removeEmptyParents removes the directories above the deleted file name, from the innermost on, while they are empty. It keeps those that
+// the new package in fresh has, since one of them may be a working directory.
 func (c Copy) removeEmptyParents(name, fresh string) {
 	for dir := path.Dir(name); !isDir(filepath.Join(fresh, dir)); dir = path.Dir(dir) {
 		if os.Remove(c.path(dir)) != nil {
@@ -136,6 +143,8 @@ func (c Copy) removeEmptyParents(name, fresh string) {
 	}
 }
 
+// addMissing puts everything at or below from, in the package, that does not exist at the same place below to. It leaves existing files and
+// links alone. Where the package has a file, it replaces a directory without files, and fails for any other directory.
 func (p Package) addMissing(from, to string) error {
 	found, err := os.Lstat(to)
 	switch {
@@ -163,7 +172,7 @@ func (p Package) addMissing(from, to string) error {
 	return nil
 }
 
-// removeEmptyTree fails if there is any file below a directory.
+// removeEmptyTree removes dir and the directories below it. It deletes no file, and fails if there is one.
 func removeEmptyTree(dir string) error {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
@@ -174,6 +183,7 @@ func removeEmptyTree(dir string) error {
 	return os.Remove(dir)
 }
 
+// move renames a file or directory, and first creates the directories above its new name.
 func move(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -181,6 +191,7 @@ func move(from, to string) error {
 	return os.Rename(from, to)
 }
 
+// unusedName returns first, or else the first of first~2, first~3 and so on that does not exist.
 func unusedName(first string) string {
 	name := first
 	for n := 2; ; n++ {
@@ -191,12 +202,13 @@ func unusedName(first string) string {
 	}
 }
 
+// isDir reports whether file is a directory, and not a symbolic link to one.
 func isDir(file string) bool {
 	info, err := os.Lstat(file)
 	return err == nil && info.IsDir()
 }
 
-// ownersMode leaves out the rights of others, which depend on the umask.
+// ownersMode returns the owner's permissions of a file, or 0 if it is missing. It omits the rights of others, which depend on the umask.
 func ownersMode(file string) fs.FileMode {
 	info, err := os.Lstat(file)
 	if err != nil {

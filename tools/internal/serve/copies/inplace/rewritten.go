@@ -8,7 +8,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Rewritten returns the data files of a package that the copy has with other content.
+// Rewritten returns the package's data files that the copy has with other content, each with its present SHA-256. It omits configuration,
+// the copy's own files, and files that are missing or not regular.
 func (c Copy) Rewritten(files Files) Files {
 	rewritten := Files{}
 	isNoData := func(name string) bool { return c.IsConfiguration(name) || c.isOwn(name) }
@@ -20,8 +21,9 @@ func (c Copy) Rewritten(files Files) Files {
 	return rewritten
 }
 
-// FindSetAside returns where Replace has moved rewritten files, by name. aside is what Replace was given. It leaves out a file unless the
-// copy has the package's content in its place, so that nothing is lost by PutBack.
+// FindSetAside looks for the rewritten files among those that Replace has moved to aside, aside~2 and so on, and returns the path of each
+// that has the rewritten content, by name. It omits a file unless the copy has the package's content in its place, so that PutBack loses
+// nothing.
 func (c Copy) FindSetAside(files, rewritten Files, aside string) map[string]string {
 	found := map[string]string{}
 	entries, _ := os.ReadDir(filepath.Dir(aside))
@@ -39,7 +41,7 @@ func (c Copy) FindSetAside(files, rewritten Files, aside string) map[string]stri
 	return found
 }
 
-// PutBack copies the result of FindSetAside into the copy.
+// PutBack copies the files that FindSetAside has found over those of the copy, with their modes. The files that were set aside stay too.
 func (c Copy) PutBack(found map[string]string) error {
 	for name, file := range found {
 		if err := fsutil.CopyWithMode(file, c.path(name)); err != nil {

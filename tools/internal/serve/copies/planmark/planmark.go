@@ -30,7 +30,7 @@ const (
 // Advice follows each refusal of a plan.
 const Advice = "Plan again, or check out the commit of the saved plan"
 
-// ErrFilesMissing stops `apply FILE`, which would run or upload another file in place of the one that the plan was made with.
+// ErrFilesMissing fails `apply FILE`, which would run or upload another file in place of the one that the plan was made with.
 var ErrFilesMissing = errors.New("the plan was made with rewritten files that this directory lacks")
 
 // Mark has the verified packages of a plan.
@@ -68,7 +68,8 @@ type Plan struct {
 	isEncrypted bool
 }
 
-// Read returns the zero value for a file that is missing or no plan. It reads neither the changes nor the states.
+// Read returns the mark of a plan file, and the records of its remote modules. For an encrypted plan, it derives the records from the mark.
+// It returns the zero value for a file that is missing or is no plan. It reads neither the changes nor the states.
 func Read(file string) Plan {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -96,11 +97,12 @@ func Read(file string) Plan {
 	return p
 }
 
-// CheckRewritten returns ErrFilesMissing if the apply may read a file in wrong. Those files in dir stand in place of the plan's rewritten
-// ones. key is that of the call whose copy dir is, or empty if every resource may read them.
+// CheckRewritten returns ErrFilesMissing if the apply may read a file in wrong. These are the files in the copy dir that differ from the
+// rewritten ones with which the plan was made. The apply may read them if the plan changes a resource in the call key, or a change names
+// one of the files. An empty key means every resource.
 //
-// A module may pack its committed zip file again in each plan, and the apply of an unrelated change does not need the result. An
-// encrypted plan hides its changes, so it is applied as by the bare tool.
+// A module may pack its committed zip file again in each plan, and the apply of an unrelated change does not need the result. An encrypted
+// plan hides its changes, so it always passes, as with plain Terraform.
 func (p Plan) CheckRewritten(key, dir string, wrong inplace.Files) error {
 	if len(wrong) == 0 || p.isEncrypted {
 		return nil
@@ -116,7 +118,8 @@ func (p Plan) CheckRewritten(key, dir string, wrong inplace.Files) error {
 		ErrFilesMissing, printable.Few(names), dir)
 }
 
-// AddTo marks the plan that the tool has just saved. It leaves any other file alone. After an error, the plan can still be applied.
+// AddTo adds the mark to the plan file that Terraform has just saved. It does nothing if the mark is empty, or the file is no plan. In an
+// encrypted plan, it replaces the name of the unit's source with its content hash. After an error, the plan can still be applied.
 func (m Mark) AddTo(file string) error {
 	switch {
 	case m.Source.Content == "" && len(m.Modules) == 0:

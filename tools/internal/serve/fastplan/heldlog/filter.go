@@ -6,8 +6,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// Filter is an output of a command that edits each piece of text, and passes it on at once, since it may be a prompt. The tools
-// write a diagnostic in one piece.
+// Filter is a writer for a command's output. It edits each piece of text, and passes it on at once, since it may be a prompt. Terraform and
+// OpenTofu write a diagnostic in one piece.
 type Filter struct {
 	Out  io.Writer
 	Edit func(string) string

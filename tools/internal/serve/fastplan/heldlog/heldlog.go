@@ -14,8 +14,8 @@ import (
 
 const followInterval = 100 * time.Millisecond
 
-// Log is one output of a command. What precedes the result, such as progress or the prompt of a program, is passed on while the
-// command runs. It must be finished.
+// Log collects one output stream of a command. What precedes the result, such as progress or the prompt of a program, is passed on while
+// the command runs. The caller must call Finish.
 type Log struct {
 	mutex sync.Mutex // guards text
 	text  strings.Builder
@@ -26,8 +26,8 @@ type Log struct {
 	passed   int            // bytes of text
 }
 
-// Hold creates a log. result matches the first line to keep back. earlier is what Passed has returned for an earlier attempt: those
-// lines are not printed again.
+// Hold returns a Log that passes its text on to out, up to the first match of result, and keeps the rest back. earlier is what Passed has
+// returned for an earlier attempt. Its lines are not printed again.
 func Hold(out io.Writer, result *lazyregexp.Regexp, earlier string) *Log {
 	l := &Log{stop: make(chan struct{}), stopped: make(chan struct{}), repeated: map[string]int{}}
 	for line := range strings.Lines(earlier) {
@@ -37,13 +37,15 @@ func Hold(out io.Writer, result *lazyregexp.Regexp, earlier string) *Log {
 	return l
 }
 
-// Write adds output of the command.
+// Write appends output of the command to the log. It prints nothing itself.
 func (l *Log) Write(text []byte) (int, error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	return l.text.Write(text)
 }
 
+// follow passes new text on to out ten times a second, until result matches or Finish is called. It passes on an incomplete line only if no
+// more text has followed within one interval, because that line is then a prompt.
 func (l *Log) follow(out io.Writer, result *lazyregexp.Regexp) {
 	defer close(l.stopped)
 	for size := 0; ; {
@@ -70,6 +72,8 @@ func (l *Log) follow(out io.Writer, result *lazyregexp.Regexp) {
 	}
 }
 
+// withoutRepeated returns text without the lines that the earlier attempt has printed. It drops each line only as often as that attempt had
+// it.
 func (l *Log) withoutRepeated(text string) string {
 	var fresh strings.Builder
 	for line := range strings.Lines(text) {
@@ -82,19 +86,20 @@ func (l *Log) withoutRepeated(text string) string {
 	return fresh.String()
 }
 
-// Finish returns what has not been passed on.
+// Finish stops passing text on, and returns the text that has not been passed on, without the lines of the earlier attempt. It prints
+// nothing.
 func (l *Log) Finish() string {
 	close(l.stop)
 	<-l.stopped
 	return l.withoutRepeated(l.All()[l.passed:])
 }
 
-// All returns what the command has written.
+// All returns everything that the command has written so far.
 func (l *Log) All() string {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	return l.text.String()
 }
 
-// Passed returns the part of All that Finish has not returned.
+// Passed returns the beginning of All that was passed on while the command ran. Call it after Finish.
 func (l *Log) Passed() string { return l.All()[:l.passed] }

@@ -33,6 +33,8 @@ type sourceFile struct {
 	text       []byte
 }
 
+// readConfiguration reads all Terraform and OpenTofu files below root, including tests and mocks, and collects their words. It decodes
+// escapes first, so that they cannot hide a name.
 func readConfiguration(root string) (*configuration, error) {
 	c := &configuration{words: map[string]bool{}}
 	return c, fsutil.Walk(root, func(name string, info fs.FileInfo) error {
@@ -50,6 +52,7 @@ func readConfiguration(root string) (*configuration, error) {
 	})
 }
 
+// unescape returns the character that an escape sequence such as \u0061 stands for, or the sequence itself if it is invalid.
 func unescape(sequence string) string {
 	if r, _, _, err := strconv.UnquoteChar(sequence, '"'); err == nil {
 		return string(r)
@@ -59,13 +62,17 @@ func unescape(sequence string) string {
 
 func isSeparator(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 
-// mentions reports whether each word of a name occurs somewhere. Type names cannot be computed, so this covers every kind of block.
+// mentions reports whether each word of name occurs somewhere in the files, not necessarily together. An underscore does not separate
+// words. Type names cannot be computed, so this finds a type in every kind of block.
 func (c *configuration) mentions(name string) bool {
 	return !slices.ContainsFunc(strings.FieldsFunc(name, isSeparator), func(word string) bool { return !c.words[word] })
 }
 
-// mocks reports whether all tests of the module in dir mock all configurations of a provider. Results do not depend on this, but
-// memory does: terraform never disconnects from an attached provider, so each configured process would stay until the end.
+// mocks reports whether the module in dir has test files, and each of them mocks every configuration of the provider name. It is false if a
+// test file or a child module configures that provider itself, or if a relevant file cannot be parsed.
+//
+// Results do not depend on this, but memory does: Terraform never disconnects from an attached provider, so each configured process would
+// stay until the end.
 func (c *configuration) mocks(dir, name string) bool {
 	needed, mocked := []string{""}, [][]string{}
 	for _, file := range c.files {
@@ -92,7 +99,8 @@ func (c *configuration) mocks(dir, name string) bool {
 	return len(mocked) > 0
 }
 
-// aliases returns the aliases of a provider's blocks by block type. That of the default configuration is empty.
+// aliases returns the aliases of the file's blocks for the provider name, under the keys "provider" and "mock_provider". The default
+// configuration has the alias "". ok is false if the file cannot be parsed, or an alias is not a constant string.
 func (f sourceFile) aliases(name string) (aliases map[string][]string, ok bool) {
 	check, parse := textfile.CheckHCL, hclparse.NewParser().ParseHCL
 	if strings.HasSuffix(f.path, ".json") {

@@ -45,7 +45,8 @@ type instance struct {
 	crash     crashLog    // complete after kill
 }
 
-// startInstance starts a provider for a check.
+// startInstance starts a provider for a check or a recording, in o.Dir, with o.Scratch as its TMPDIR, and connects to it without TLS. The
+// end of ctx kills it.
 func startInstance(ctx context.Context, binary string, o Options) (*instance, error) {
 	cmd := exec.CommandContext(ctx, binary)
 	cmd.Dir = o.Dir
@@ -53,7 +54,9 @@ func startInstance(ctx context.Context, binary string, o Options) (*instance, er
 	return connect(cmd, false)
 }
 
-// connect starts a provider. With mutualTLS it accepts no other client, as when terraform starts it.
+// connect starts the provider cmd, and connects to it over gRPC. With mutualTLS, the provider accepts no other client, as when Terraform
+// starts it. connect kills a provider that fails or does not listen on a Unix socket. It returns ErrKilled if the provider was killed or
+// timed out while starting.
 func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 	dieWithParent(cmd)
 	p := &instance{}
@@ -81,10 +84,11 @@ func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 	return p, nil
 }
 
-// service is the prefix of the provider's full method names.
+// service returns the prefix of a provider's full gRPC method names in a protocol version.
 func service(protocol int) string { return fmt.Sprintf("/tfplugin%d.Provider/", protocol) }
 
-// prime sends the schema request that some providers need before any other. It ends a process that fails.
+// prime sends the schema request that some providers need before any other, and discards the response. It sends nothing if the known schema
+// declares that request optional. If the request fails, it kills the process.
 func (p *instance) prime(ctx context.Context, known schema) error {
 	if known.isOptional() {
 		return nil
@@ -96,7 +100,8 @@ func (p *instance) prime(ctx context.Context, known schema) error {
 	return err
 }
 
-// schema queries the process.
+// schema requests the provider's schema and its identity schemas from the process. A provider that predates identities is no error, but a
+// response with diagnostics is.
 func (p *instance) schema(ctx context.Context) (s schema, err error) {
 	if s.provider, err = p.query(ctx, schemaMethod[p.protocol]); err != nil {
 		return s, err
@@ -110,6 +115,7 @@ func (p *instance) schema(ctx context.Context) (s schema, err error) {
 	return s, nil
 }
 
+// query calls a method of the provider with an empty request, and returns the encoded response with its fields sorted.
 func (p *instance) query(ctx context.Context, method string) ([]byte, error) {
 	var response opaque
 	if err := p.conn.Invoke(ctx, service(p.protocol)+method, &opaque{}, &response); err != nil {
@@ -123,6 +129,7 @@ type crashLog []byte
 
 const maxCrashLog = 16 << 10
 
+// Write discards lines until one begins with "panic: " or "fatal error: ". From then on it keeps them, up to about 16 KiB.
 func (l *crashLog) Write(line []byte) (int, error) {
 	crashed := len(*l) > 0 || bytes.HasPrefix(line, []byte("panic: ")) || bytes.HasPrefix(line, []byte("fatal error: "))
 	if crashed && len(*l) < maxCrashLog {

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// dieWithParent has the kernel kill the process even if this one gets no chance to.
+// dieWithParent makes the kernel kill the unstarted process cmd when this process ends, even if this one gets no chance to clean up.
 func dieWithParent(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}

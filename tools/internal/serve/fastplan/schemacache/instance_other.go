@@ -4,5 +4,6 @@ package schemacache
 
 import "os/exec"
 
-// dieWithParent has no kernel support here. The process stays in the test's process group, which Bazel kills.
+// dieWithParent does nothing, because the kernel has no such support here. The process stays in the test's process group, which Bazel
+// kills.
 func dieWithParent(*exec.Cmd) {}

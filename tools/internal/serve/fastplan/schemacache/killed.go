@@ -16,6 +16,8 @@ var ErrKilled = errors.New("the provider was killed or timed out")
 // exitOfKilledChild is the exit code of a shell script whose command got SIGKILL.
 const exitOfKilledChild = 128 + int(syscall.SIGKILL)
 
+// endedBySIGKILL reports whether a process was killed by SIGKILL, or has exited with code 137, as a script does whose command was killed.
+// It is false for a nil state.
 func endedBySIGKILL(state *os.ProcessState) bool {
 	if state == nil {
 		return false
@@ -24,8 +26,9 @@ func endedBySIGKILL(state *os.ProcessState) bool {
 	return state.ExitCode() == exitOfKilledChild || ok && status.Signaled() && status.Signal() == syscall.SIGKILL
 }
 
-// wasKilledAtStart reports whether ErrKilled explains why a process, which has ended, was not connected. go-plugin itself kills one
-// that has printed something else than a handshake, and its errors differ only in their texts.
+// wasKilledAtStart reports whether a provider could not be connected because it timed out or something else killed it. err is the error of
+// go-plugin, and state that of the ended process. SIGKILL alone does not tell: go-plugin itself kills a provider that has printed something
+// else than a handshake, and its errors differ only in their texts.
 func wasKilledAtStart(err error, state *os.ProcessState) bool {
 	says := func(text string) bool { return strings.Contains(err.Error(), text) }
 	switch {
@@ -37,7 +40,8 @@ func wasKilledAtStart(err error, state *os.ProcessState) bool {
 	return state != nil && state.ExitCode() == exitOfKilledChild
 }
 
-// exitsSoon waits for a process whose connection has broken. A script ends a moment after its command.
+// exitsSoon waits up to two seconds for a provider whose connection has broken, and reports whether it has exited. A script ends a moment
+// after its command.
 func exitsSoon(client *plugin.Client) bool {
 	for deadline := time.Now().Add(2 * time.Second); !client.Exited() && time.Now().Before(deadline); {
 		time.Sleep(10 * time.Millisecond)

@@ -34,16 +34,17 @@ type LiveOptions struct {
 // It needs all providers of a command: one that terraform starts would inherit TF_REATTACH_PROVIDERS.
 type Live struct {
 	Reattach string   // the value of TF_REATTACH_PROVIDERS, after Serve
-	Offered  []string // those of the served types that a provider has
+	Offered  []string // those of the types passed to Serve that some provider has
 
 	options LiveOptions
 	proxies map[string]*proxy // by source
 }
 
-// NewLive returns an empty set.
+// NewLive returns a set without proxies. It starts no process.
 func NewLive(o LiveOptions) *Live { return &Live{options: o, proxies: map[string]*proxy{}} }
 
-// Add starts providers and requests their schemas. packages has verified directories, by host/namespace/type.
+// Add starts providers in parallel, and gets their whole schemas. packages has their verified directories, by host/namespace/type. The
+// proxies do not listen until Serve. After an error, the providers that have started stay in the set, for Close.
 func (l *Live) Add(ctx context.Context, packages map[string]string) error {
 	var group errgroup.Group
 	var mutex sync.Mutex
@@ -62,7 +63,8 @@ func (l *Live) Add(ctx context.Context, packages map[string]string) error {
 	return group.Wait()
 }
 
-// Serve starts serving some resource and data source types.
+// Serve reduces the schema of each proxy to the given resource and data source types, and starts listening on a Unix socket for each. It
+// sets l.Reattach and l.Offered.
 func (l *Live) Serve(types []string) error {
 	sockets, err := os.MkdirTemp(l.options.Scratch, "")
 	if err != nil {
@@ -84,7 +86,8 @@ func (l *Live) Serve(types []string) error {
 	return nil
 }
 
-// Release ends the provider processes after a command. terraform never disconnects, and `show` needs only the schemas.
+// Release ends the provider processes after a command, since Terraform never disconnects from them. The proxies keep serving their schemas,
+// which is all that `show` needs, and start a new process if a call requires one.
 func (l *Live) Release() {
 	for _, p := range l.proxies {
 		p.release(l.options.Log)
@@ -98,7 +101,8 @@ func (l *Live) Close() {
 	}
 }
 
-// startLiveProxy returns a proxy with the whole schema, which does not serve yet.
+// startLiveProxy starts the provider in dir, and returns a proxy with its whole schema, which does not listen yet. For the providers in
+// staticSchemas, it turns off the SDK's logs by default.
 func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*proxy, error) {
 	binary, err := findIn(dir, ".", source)
 	if err != nil {
@@ -140,7 +144,9 @@ var awsIdentity = []string{
 // staticSchemas has the types of large providers whose schemas depend neither on these variables nor on the working directory.
 var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}
 
-// currentSchema queries a new process. The roots of a run share a static schema if they give the provider the same environment.
+// currentSchema returns the schema of the new process p. Usually it requests that from p. For the providers in staticSchemas, the root
+// modules of one run share the response through a file in o.Shared, if they have the same binary and the same environment apart from
+// perRoot and awsIdentity.
 func currentSchema(ctx context.Context, p *instance, source, binary string, o LiveOptions) (schema, error) {
 	if o.Shared == "" || !slices.Contains(staticSchemas, path.Base(source)) {
 		return p.schema(ctx)
@@ -173,8 +179,9 @@ func currentSchema(ctx context.Context, p *instance, source, binary string, o Li
 	return shared, p.prime(ctx, shared)
 }
 
-// startAsTerraform starts a provider with the environment of terraform's own, and with their signals, except that a closing
-// terminal ends it. No context does: after an interrupt, terraform asks it to stop.
+// startAsTerraform starts a provider as Terraform would: with the command's directory and environment, with mutual TLS, and with the same
+// signals, except that a closing terminal ends it. No context ends it, because after an interrupt Terraform asks it to stop. It is killed
+// if this process dies.
 func startAsTerraform(binary string, o LiveOptions) (*instance, error) {
 	cmd := exec.Command(binary)
 	cmd.Dir = o.Dir

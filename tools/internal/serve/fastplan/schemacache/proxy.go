@@ -48,13 +48,14 @@ type proxy struct {
 	dedicated map[*stats.ConnTagInfo]*worker
 }
 
-// worker is a process that starts at its first call.
+// worker is a provider process that starts when its first call arrives.
 type worker struct {
 	process     func() (*instance, error)
 	running     atomic.Pointer[instance] // nil until it has started
 	sharedCalls sync.WaitGroup
 }
 
+// newWorker returns a worker that calls start once, when its process is first needed.
 func newWorker(start func() (*instance, error)) *worker {
 	w := &worker{}
 	w.process = sync.OnceValues(func() (*instance, error) {
@@ -67,7 +68,8 @@ func newWorker(start func() (*instance, error)) *worker {
 	return w
 }
 
-// newProxy takes over a running process. start starts the others.
+// newProxy returns a proxy whose shared process is first, which is already running. The proxy calls start whenever it needs another
+// process. It has no schema yet, and does not listen.
 func newProxy(first *instance, start func() (*instance, error)) *proxy {
 	shared := &worker{process: func() (*instance, error) { return first, nil }}
 	shared.running.Store(first)
@@ -83,7 +85,8 @@ type reattachConfig struct {
 	Addr            struct{ Network, String string }
 }
 
-// serve listens on a socket, whose directory must be private.
+// serve starts the proxy's gRPC server on a Unix socket in the background, and returns its entry for TF_REATTACH_PROVIDERS. The socket's
+// directory must be private.
 func (p *proxy) serve(socket string) (reattachConfig, error) {
 	config := reattachConfig{Protocol: "grpc", ProtocolVersion: p.protocol, Pid: os.Getpid(), Test: true}
 	config.Addr.Network = "unix"
@@ -99,7 +102,7 @@ func (p *proxy) serve(socket string) (reattachConfig, error) {
 	return config, nil
 }
 
-// close stops serving, and releases the processes.
+// close stops the server, if it has started, and ends all provider processes.
 func (p *proxy) close(log io.Writer) {
 	if p.server != nil {
 		p.server.Stop()
@@ -107,7 +110,8 @@ func (p *proxy) close(log io.Writer) {
 	p.release(log)
 }
 
-// release ends all processes, and logs the stack traces of those that crashed.
+// release ends all provider processes of the proxy, and writes the stack traces of those that crashed to log. The proxy keeps serving, and
+// starts a new process when a call needs one.
 func (p *proxy) release(log io.Writer) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -129,6 +133,9 @@ func (p *proxy) release(log io.Writer) {
 	}
 }
 
+// handle serves one gRPC call of Terraform. It answers requests for schemas from p.schema, and forwards the provider's other methods to the
+// process that route selects. It forwards a request to stop only to a process that already runs. It keeps go-plugin's output stream open
+// and silent, and refuses its other services.
 func (p *proxy) handle(_ any, stream grpc.ServerStream) error {
 	fullMethod, _ := grpc.MethodFromServerStream(stream)
 	method, isProvider := strings.CutPrefix(fullMethod, service(p.protocol))
@@ -162,7 +169,7 @@ func (p *proxy) handle(_ any, stream grpc.ServerStream) error {
 	return forward(stream, process.conn, fullMethod)
 }
 
-// running returns the process that serves a connection now, or nil.
+// running returns the connection's own process, or else the shared one. It returns nil if that process has not started, and starts none.
 func (p *proxy) running(connection *stats.ConnTagInfo) *instance {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -172,7 +179,9 @@ func (p *proxy) running(connection *stats.ConnTagInfo) *instance {
 	return nil
 }
 
-// route chooses the process for a call. A shared one counts the call.
+// route returns the worker for a call. A connection that has its own worker keeps it. Otherwise a stateless method goes to the shared
+// worker, and the caller must call sharedCalls.Done. Any other method makes the shared worker this connection's own, so the other
+// connections get a new one.
 func (p *proxy) route(connection *stats.ConnTagInfo, method string) (w *worker, isShared bool) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

@@ -28,7 +28,9 @@ const recordTimeout = 5 * time.Minute
 // ErrUnsuitable is the kind of error for a package that is not started at all.
 var ErrUnsuitable = errors.New("the schema cache does not apply")
 
-// Record returns the content of a provider's schema file. source is host/namespace/type, below the unpacked mirror pluginDir.
+// Record starts a provider in an empty directory and environment, and returns its schema as the content of a schema file. source is
+// host/namespace/type, below the unpacked mirror pluginDir. Record returns ErrUnsuitable if the binary is smaller than minBinarySize, and
+// ErrKilled if the provider is killed or needs over five minutes.
 func Record(ctx context.Context, pluginDir, source string, minBinarySize int64) ([]byte, error) {
 	binary, err := findBinary(pluginDir, source)
 	if err != nil {
@@ -55,6 +57,8 @@ func Record(ctx context.Context, pluginDir, source string, minBinarySize int64) 
 	return file, err
 }
 
+// querySchema starts a provider with scratch as its home and working directory, returns its encoded schema, and ends it. It returns
+// ErrKilled if something else has killed the provider.
 func querySchema(ctx context.Context, binary, scratch string) ([]byte, error) {
 	p, err := startInstance(ctx, binary, Options{Dir: scratch, Scratch: scratch, Environ: []string{"HOME=" + scratch}})
 	if err != nil {
@@ -71,14 +75,15 @@ func querySchema(ctx context.Context, binary, scratch string) ([]byte, error) {
 	return s.encode(), nil
 }
 
-// findBinary returns the absolute path of a provider's binary for this platform.
+// findBinary returns the absolute path of a provider's binary for this platform in the unpacked mirror pluginDir. It fails as findIn does.
 func findBinary(pluginDir, source string) (string, error) {
 	return findIn(pluginDir, path.Join(source, "*", platform), source)
 }
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
 
-// findIn returns the only binary of a provider in the directories below top that match a pattern.
+// findIn returns the absolute path of the provider's binary in the directories below top that match pattern. It returns ErrUnsuitable on
+// Windows, unless there is exactly one such binary, and if Terraform would not accept its name.
 func findIn(top, pattern, source string) (string, error) {
 	if runtime.GOOS == "windows" {
 		return "", fmt.Errorf("%w: providers do not use Unix sockets on Windows", ErrUnsuitable)

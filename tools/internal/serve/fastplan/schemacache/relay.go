@@ -27,7 +27,7 @@ func (rawCodec) Unmarshal(data mem.BufferSlice, message any) error {
 	return nil
 }
 
-// respond answers a unary call, whatever its request.
+// respond reads and discards the request of a unary call, and sends encoded as the response.
 func respond(stream grpc.ServerStream, encoded []byte) error {
 	var request mem.BufferSlice
 	if err := stream.RecvMsg(&request); err != nil {
@@ -37,7 +37,8 @@ func respond(stream grpc.ServerStream, encoded []byte) error {
 	return stream.SendMsg(&mem.BufferSlice{mem.SliceBuffer(encoded)})
 }
 
-// forward relays a unary or streaming call, with its status.
+// forward passes the messages of a unary or streaming call unchanged between the caller and the provider at conn, and returns the
+// provider's status.
 func forward(caller grpc.ServerStream, conn *grpc.ClientConn, method string) error {
 	description := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
 	callee, err := conn.NewStream(caller.Context(), description, method, grpc.ForceCodecV2(rawCodec{}))
@@ -52,6 +53,7 @@ func forward(caller grpc.ServerStream, conn *grpc.ClientConn, method string) err
 	return relay(callee.RecvMsg, caller.SendMsg)
 }
 
+// relay sends each message that it receives, until the end of the stream or the first error. At the end of the stream, it returns nil.
 func relay(receive, send func(any) error) error {
 	for {
 		var message mem.BufferSlice

@@ -36,10 +36,12 @@ type schema struct {
 	identities []byte // GetResourceIdentitySchemas; nil if the provider predates them, or a recording has none
 }
 
+// encode returns the content of a schema file, which decodeSchema reads.
 func (s schema) encode() []byte {
 	return appendField(appendField(nil, fileProvider, s.provider), fileIdentities, s.identities)
 }
 
+// decodeSchema parses the content of a schema file. It fails if the provider's schema is missing, but not if the identities are.
 func decodeSchema(file []byte) (schema, error) {
 	s := schema{provider: lookUp(file, fileProvider), identities: lookUp(file, fileIdentities)}
 	if len(s.identities) == 0 {
@@ -56,7 +58,8 @@ func (s schema) isOptional() bool {
 	return bytes.Equal(lookUp(lookUp(s.provider, responseCapabilities), schemaIsOptional), []byte{1})
 }
 
-// trim empties the schemas of unused resource and data source types. Their names remain for "Did you mean" suggestions.
+// trim returns the schema with an empty block for each resource and data source type for which isUsed is false. The names of those types
+// remain, for "Did you mean" suggestions.
 func (s schema) trim(isUsed func(name string) bool) (schema, error) {
 	all, err := fields(s.provider)
 	empty := appendField(nil, schemaBlock, nil)
@@ -72,8 +75,8 @@ func (s schema) trim(isUsed func(name string) bool) (schema, error) {
 	return s, err
 }
 
-// keep leaves out all resource and data source types but some, so that terraform refuses the others instead of reading them
-// with a wrong schema. found has those that the provider offers.
+// keep returns the schema without the resource, data source, list and identity types that are not in types. Unlike after trim, Terraform
+// then refuses another type instead of reading it with a wrong schema. found has those of types that the provider offers.
 func (s schema) keep(types []string) (kept schema, found []string, err error) {
 	if kept.provider, found, err = keepEntries(s.provider, types, responseResources, responseDataSources, responseLists); err != nil {
 		return kept, nil, err
@@ -84,7 +87,8 @@ func (s schema) keep(types []string) (kept schema, found []string, err error) {
 	return kept, found, err
 }
 
-// keepEntries removes the entries with other keys from some maps of a message.
+// keepEntries returns a protobuf message without those entries of the maps mapFields whose keys are not in keys. Other fields stay. found
+// has the keys of the entries that were kept.
 func keepEntries(message []byte, keys []string, mapFields ...protowire.Number) (kept []byte, found []string, err error) {
 	all, err := fields(message)
 	kept = []byte{}
@@ -101,7 +105,8 @@ func keepEntries(message []byte, keys []string, mapFields ...protowire.Number) (
 	return kept, found, err
 }
 
-// sortFields makes a message reproducible whose repeated fields are unordered: Go encodes maps in random order.
+// sortFields returns a protobuf message with its top-level fields sorted by number, and then by value. That makes a response reproducible,
+// since Go encodes maps in random order. The order of its repeated fields must not matter.
 func sortFields(message []byte) ([]byte, error) {
 	all, err := fields(message)
 	slices.SortFunc(all, func(a, b field) int { return cmp.Or(cmp.Compare(a.number, b.number), bytes.Compare(a.value, b.value)) })
@@ -118,6 +123,7 @@ type field struct {
 	encoded []byte
 }
 
+// fields splits a protobuf message into its top-level fields, in their order. It fails if the message is malformed.
 func fields(message []byte) (all []field, err error) {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)
@@ -134,7 +140,7 @@ func fields(message []byte) (all []field, err error) {
 	return all, nil
 }
 
-// lookUp returns the value of a field, or nil if it is absent or the message is malformed.
+// lookUp returns the value of the last field with that number in a protobuf message, or nil if there is none or the message is malformed.
 func lookUp(message []byte, number protowire.Number) []byte {
 	all, _ := fields(message)
 	for _, f := range slices.Backward(all) {
@@ -145,6 +151,7 @@ func lookUp(message []byte, number protowire.Number) []byte {
 	return nil
 }
 
+// appendField appends a length-delimited field to a protobuf message.
 func appendField(message []byte, number protowire.Number, value []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(message, number, protowire.BytesType), value)
 }

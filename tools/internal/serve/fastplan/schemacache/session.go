@@ -34,7 +34,8 @@ type Session struct {
 	attached map[string]reattachConfig
 }
 
-// Start starts a proxy for each suitable provider. It cannot fail, because terraform starts all other providers itself.
+// Start starts a proxy for each provider that has a recording in o.Schemas and suits the command, and logs why any other is not used. It
+// cannot fail, because Terraform starts all other providers itself. The caller must close the session.
 func Start(ctx context.Context, o Options) *Session {
 	s := &Session{options: o, attached: map[string]reattachConfig{}}
 	sources, _ := fs.Glob(os.DirFS(o.Schemas), "*/*/*") // the pattern is valid
@@ -54,7 +55,8 @@ func Start(ctx context.Context, o Options) *Session {
 	return s
 }
 
-// Environ returns the environment for the command and the `init` before it, which then skips hashing the attached providers.
+// Environ returns the environment for the command, and for the `init` before it, which then skips hashing the attached providers. If any
+// proxy runs, that is o.Environ with TF_REATTACH_PROVIDERS and a default for GOGC. Otherwise it is o.Environ unchanged.
 func (s *Session) Environ() []string {
 	if len(s.attached) == 0 {
 		return s.options.Environ
@@ -63,20 +65,24 @@ func (s *Session) Environ() []string {
 	return slices.Concat([]string{"GOGC=400"}, s.options.Environ, []string{"TF_REATTACH_PROVIDERS=" + string(text)})
 }
 
-// Close ends the provider processes and waits for them.
+// Close stops the proxies, ends the provider processes, and waits for them.
 func (s *Session) Close() {
 	for _, p := range s.proxies {
 		p.close(s.options.Log)
 	}
 }
 
-// report logs a decision, unless that would corrupt JSON output: Bazel merges both streams into test.log.
+// report writes a decision to the log, unless the command has -json. It would corrupt that output, because Bazel merges both streams into
+// test.log.
 func (s *Session) report(decision string) {
 	if !slices.Contains(s.options.Args, "-json") {
 		fmt.Fprintln(s.options.Log, "Schema cache:", decision)
 	}
 }
 
+// attach starts a provider and its proxy, which serves the recorded schema with the types that c does not mention emptied. If a variable
+// may affect the schema, it requests the schema from the provider instead. For `test`, it returns an error unless every test file mocks the
+// provider, and the configuration cannot run commands.
 func (s *Session) attach(ctx context.Context, source string, c *configuration) (err error) {
 	o := s.options
 	if o.Args[0] == "test" && !c.mocks(o.Dir, path.Base(source)) {
@@ -120,7 +126,8 @@ func (s *Session) attach(ctx context.Context, source string, c *configuration) (
 	return nil
 }
 
-// openRecording returns a provider's recorded schema, and the function that starts a process.
+// openRecording reads a provider's recorded schema. It also returns a function that starts and primes a process of that provider, but does
+// not call it.
 func openRecording(ctx context.Context, source string, o Options) (recorded schema, start func() (*instance, error), err error) {
 	binary, err := findBinary(o.PluginDir, source)
 	if err != nil {

@@ -49,8 +49,8 @@ func unusedFor(dir string) time.Duration {
 // Keep returns the guard that protects the store entry which contains file, for as long as an apply runs. For a file outside the store, it
 // returns the zero value. If the entry was last marked over an hour ago, Keep marks it, and waits at most ten seconds for its file lock.
 //
-// Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command. The guard has no
-// turn to wait for: after the mark, no eviction can be under way.
+// Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command. The guard's Turn
+// is empty: after the mark, no eviction can be under way.
 func Keep(ctx context.Context, file string) inuse.Guard {
 	e, isInStore := entryOf(file)
 	if !isInStore {
