@@ -17,12 +17,13 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// HowToLockList follows the advice to add to a hand-written list in MODULE.bazel.
+// HowToLockList returns the advice to run the lock target, which follows the advice to add to a hand-written list in MODULE.bazel.
 func HowToLockList() string {
 	return "To verify the addition and update the lock file, run: " + hub.LockCommand()
 }
 
-// Warning returns one about a version that the lock has not decided, or that the directory may not expect, or "".
+// Warning returns a warning about the selected version c, or "". It warns if no version is locked for the directory, so that c is a guess;
+// if locked.tfversions overrules a .terraform.lock.hcl that may be committed; and if a new checkout would get another version.
 func (l *Locked) Warning(f selection.Factors, c selection.Choice) string {
 	name := pin.Short(f.Required.Source, l.tool)
 	isOpen := f.LacksBlock && (c.Reason == selection.Unrecorded || c.Reason == selection.Retained)
@@ -47,7 +48,7 @@ func describeGuess(name, version string, factors selection.Factors) string {
 		name, version, strings.Join(factors.Allowed(), ", "))
 }
 
-// ErrUnverified stops a command that would download or run a module for which the lock does not vouch.
+// ErrUnverified fails a command under --locked that would download or run a module which is not locked.
 var ErrUnverified = errors.New("with_mirror --locked refuses modules that are not locked")
 
 var (
@@ -55,18 +56,21 @@ var (
 	errDownload = errors.New("this command keeps the downloaded copy, which init would replace")
 )
 
+// refusal returns ErrUnverified with the list of calls, how to lock them, and how to run them unverified.
 func (l *Locked) refusal(calls []unlockedCall) error {
 	return fmt.Errorf("%w%s\nIf a source cannot be locked, pass --locked=false to run that module unverified",
 		ErrUnverified, l.unlockedWarning("", calls))
 }
 
-// unlockedCall is a call that is left to the tool. It has either the line that would lock it, or why none can.
+// unlockedCall is a call that is left to Terraform. It has either the line of MODULE.bazel that would lock it, or the reason why none can.
 type unlockedCall struct {
 	call config.Call
 	tag  string
 	why  error
 }
 
+// unlockedWarning returns lead, followed by a line with the position and any reason of each call. If some of the calls can be locked, it
+// adds how: the command, and the lines for MODULE.bazel.
 func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
 	lines := []string{lead + ":"}
 	var tags []string

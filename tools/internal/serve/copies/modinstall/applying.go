@@ -12,7 +12,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Guard stands for the directory's copies, if it has any.
+// Guard returns the guard with which an apply keeps other commands from replacing the module copies in dataDir. It returns the zero value
+// if there is no copy.
 func (l *Locked) Guard(dataDir string) inuse.Guard {
 	modules := fsutil.Absolute(l.place.Dir, modulesDir(dataDir))
 	entries, _ := os.ReadDir(modules)
@@ -22,11 +23,14 @@ func (l *Locked) Guard(dataDir string) inuse.Guard {
 	return guardOf(modules)
 }
 
+// guardOf returns the guard of a modules directory. An apply locks the data directory above it, and a replacement locks the modules
+// directory itself.
 func guardOf(modules string) inuse.Guard {
 	return inuse.Guard{Dir: filepath.Dir(fsutil.RealPath(modules)), Turn: modules}
 }
 
-// checkUnused returns inuse.ErrApplying if the copy of a call must not be replaced yet. A new call has nothing to lose.
+// checkUnused returns inuse.ErrApplying if the call with this key has a copy, and an apply is using the directory's copies. A call without
+// a copy has nothing to lose, so it passes.
 func (d *directory) checkUnused(key string) error {
 	if !fsutil.Exists(d.packageDir(key)) {
 		return nil
@@ -37,7 +41,8 @@ func (d *directory) checkUnused(key string) error {
 	return nil
 }
 
-// checkDownloads is checkUnused for the copies that the tool itself is about to replace, because some calls are not locked.
+// checkDownloads returns inuse.ErrApplying if an apply is using a copy that Terraform itself is about to replace. Those are the copies of
+// unlocked calls whose source or version has changed. With an upgrade flag, they are all copies, as soon as any call is unlocked.
 func (w *walk) checkDownloads() error {
 	for _, u := range w.unlocked {
 		if w.isUpgrade || w.hasChanged(u.call) {
@@ -52,7 +57,8 @@ func (w *walk) checkDownloads() error {
 	return nil
 }
 
-// hasChanged is false for a source that cannot be locked, which has no normal form to compare.
+// hasChanged reports whether Terraform would download a call's module again, because its copy is missing or no longer satisfies it. It is
+// false for a source that cannot be locked, which has no normal form to compare.
 func (w *walk) hasChanged(call config.Call) bool {
 	source, err := w.locked.parseCall(call, nil)
 	return err == nil && !w.dir.satisfies(call, source)

@@ -24,16 +24,17 @@ import (
 
 var errNotLocked = errors.New("the module is not locked")
 
-// ErrPinConflict says that the roots of a directory use different versions of a module, and a plain command does not tell which it is for.
+// ErrPinConflict says that the root targets of a directory use different versions of a module, and a plain command does not tell which
+// target it is for.
 var ErrPinConflict = errors.New("the tf_root_module targets of this directory use different versions")
 
 // ErrSeveralBlocks refuses a new or renamed call in a directory that has several versions of its module.
 var ErrSeveralBlocks = errors.New("several versions in " + tfversions.FileName + " fit this call, and none names it")
 
-// choice is the package for a call.
+// choice is the package that was selected for a call.
 type choice struct {
 	pkg     *stage.RemoteModule
-	warning string // if the lock has not decided
+	warning string // set if no version is locked for the call, as from Locked.Warning
 }
 
 // Package returns the package that a new checkout gets for a call. Both results are nil if the call is not locked.
@@ -45,7 +46,8 @@ func (l *Locked) Package(call config.Call, source module.Source) (*stage.RemoteM
 	return chosen.pkg, err
 }
 
-// callOf returns a call as the records know it. Locking takes a -test-directory for a directory of its own.
+// callOf returns a call as package records takes it. The record of a call in a -test-directory is that directory's own, because the lock
+// target treats it as a separate directory. In a target that is not a root target, the call is stateless.
 func (l *Locked) callOf(call config.Call, source module.Source) records.Call {
 	c := records.Call{Source: source, Site: call.Site, IsInUnit: l.place.Unit != ""}
 	if l.isTarget {
@@ -58,7 +60,9 @@ func (l *Locked) callOf(call config.Call, source module.Source) records.Call {
 	return c
 }
 
-// choose returns the package for a call. present is the version of the copy that the call has.
+// choose returns the package for a call: from chooseVersion for a registry's module, and otherwise from the directory's record. present is
+// the version of the call's installed copy, or "". If the mirror has no package for the call, the error is the reason for its refusal,
+// records.ErrLacking or errNotLocked.
 func (l *Locked) choose(call config.Call, source module.Source, present string, isUpgrade bool) (choice, error) {
 	if source.IsRegistry() {
 		return l.chooseVersion(call, source, present, isUpgrade)
@@ -70,7 +74,12 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 	return choice{pkg: pkg}, err
 }
 
-// chooseVersion is choose for a registry's module.
+// chooseVersion is choose for a registry's module. It gathers the mirrored and locked versions, and lets selection.Select decide. Without a
+// locked version, the call gets what the lock target would select, and a directory that was never locked keeps its installed version if the
+// lock target would.
+//
+// It returns ErrPinConflict if the directory's root targets have different versions, except in an upgrade. For a target, it never guesses:
+// a call without a locked version gets errNotLocked.
 func (l *Locked) chooseVersion(call config.Call, source module.Source, present string, isUpgrade bool) (choice, error) {
 	r := pin.Requirement{Kind: pin.Module, Source: source.Package, Constraint: strings.TrimSpace(call.Version)}
 	factors := selection.Factors{Required: r, Present: present, IsUpgrade: isUpgrade}
@@ -126,7 +135,8 @@ func (l *Locked) chooseVersion(call config.Call, source module.Source, present s
 	}
 }
 
-// expectModule returns the factors of a call without a current block, with the version that the next lock would give it.
+// expectModule returns the factors of a call without a current block, with Matching set to the version that the lock target would give it.
+// If the record still has a fitting block of a removed call, that is its version, except under --locked. Otherwise expect decides.
 func (l *Locked) expectModule(factors selection.Factors, call config.Call, source module.Source) (selection.Factors, error) {
 	dir := l.callOf(call, source).Dir
 	find := func(record *tfversions.Record) tfversions.Blocks {
@@ -143,8 +153,9 @@ func (l *Locked) expectModule(factors selection.Factors, call config.Call, sourc
 	return l.expect(factors, dir, find)
 }
 
-// expect asks the next lock if several versions fit, and takes the unused ones out of the factors. Any other version that the directory
-// has stays, except under --locked.
+// expect returns f with Matching set to the version that the lock target would select for dir, and without the mirrored versions that no
+// directory uses. find returns the requirement's blocks in a record. If fewer than two versions are allowed, f stays as it is. If the
+// directory already has an allowed version that is in use, the lock target is not asked, except under --locked.
 func (l *Locked) expect(f selection.Factors, dir string, find func(*tfversions.Record) tfversions.Blocks) (selection.Factors, error) {
 	allowed := f.Allowed()
 	if len(allowed) < 2 {
@@ -162,8 +173,9 @@ func (l *Locked) expect(f selection.Factors, dir string, find func(*tfversions.R
 	return f, err
 }
 
-// find returns the blocks that fit a call. Besides the unit's own files, Terragrunt's copy has those of its source, whose calls go by their
-// constraints.
+// find returns the blocks of all that fit a call, by its source, its site and allows. In a Terragrunt unit, the copy also has the files of
+// the unit's source, whose calls are recorded by their constraints instead of their sites. So unless the call is in one of the unit's own
+// files and has exactly one block, find prefers the one block for its constraint.
 func (l *Locked) find(all tfversions.Blocks, call config.Call, source module.Source, allows func(string) bool) tfversions.Blocks {
 	found := all.Find(source.Package, call.Site, allows)
 	if l.place.Unit == "" {
@@ -179,8 +191,11 @@ func (l *Locked) find(all tfversions.Blocks, call config.Call, source module.Sou
 	return found
 }
 
-// lockedModules returns the versions that the roots of the directory use for a call, by label, or else that of the directory itself.
-// A hand-written entry gives its version to the calls with its constraint.
+// lockedModules returns the locked version of a call for each root target of the directory, by label, or under "" if there is no such
+// target. That is the version of the current block, or else that of a hand-written entry with the call's constraint, or else the newest one
+// that the target lists. A target without any of these is omitted.
+//
+// It returns ErrSeveralBlocks if several blocks fit, and an error if the running target's list lacks the version of the block.
 func (l *Locked) lockedModules(
 	factors selection.Factors, call config.Call, source module.Source, isGathered bool,
 ) (map[string]string, error) {
@@ -222,6 +237,8 @@ func (l *Locked) lockedModules(
 	return versions, nil
 }
 
+// conflict returns ErrPinConflict with the version of each root target, and the command that gives all of them the newest of those
+// versions.
 func (l *Locked) conflict(factors selection.Factors, byLabel map[string]string) error {
 	var lines string
 	labels := slices.Sorted(maps.Keys(byLabel))

@@ -53,12 +53,14 @@ type moduleStamp struct {
 	Next inplace.Files `json:"next,omitempty"`
 }
 
-// revision names the package for people.
+// revision returns a short name of the package for messages: its version, or else 12 characters of its commit or content hash, or else
+// "unverified".
 func (s moduleStamp) revision() string {
 	return cmp.Or(s.Version, fmt.Sprintf("%.12s", cmp.Or(s.Commit, s.Content)), "unverified")
 }
 
-// isOf also compares the commit, because the content hash has no modes. Early stamps have no commit.
+// isOf reports whether the stamp is that of the package p: it has the same content hash and the same commit. The commit matters because the
+// content hash ignores modes. An early stamp has no commit, and matches any.
 func (s moduleStamp) isOf(p fact.ModulePackage) bool {
 	return s.Content == p.Content && (s.Commit == "" || s.Commit == p.Commit)
 }
@@ -81,10 +83,13 @@ type directory struct {
 	warnings  []string
 }
 
+// modulesDir returns DATA_DIR/modules for a value of TF_DATA_DIR, which is .terraform/modules by default.
 func modulesDir(dataDir string) string {
 	return filepath.Join(cmp.Or(dataDir, stage.DataFolder), "modules")
 }
 
+// openDirectory reads modules.json and the stamps in dataDir, and disregards the stamps of copies that something else has replaced. It
+// writes nothing, and treats a missing or damaged file as empty.
 func openDirectory(l *Locked, dataDir string) *directory {
 	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.ModuleEntry{}, adopted: map[string]bool{}}
 	d.spelled = modulesDir(dataDir)
@@ -98,8 +103,11 @@ func openDirectory(l *Locked, dataDir string) *directory {
 	return d
 }
 
-// noticeDownloads voids the stamps of the copies that the bare tool or a root has replaced, which is no edit. The tool clones a package
-// for one call, which may be a new one, and gives its other calls the same files without .git.
+// noticeDownloads reduces a stamp to its list of files, in memory, if plain Terraform or a root target has replaced its copy. The copy then
+// counts as a download, and not as an edited package. It sees that from another source or version in modules.json, or from a new .git.
+//
+// Terraform clones a package for only one call, which may be a new one, and gives its other calls the same files without .git. So a touched
+// copy with the files of such a new clone is a download too.
 func (d *directory) noticeDownloads() {
 	newClones := map[string]string{} // their directories, by packageOf
 	for key, record := range d.old {
@@ -119,7 +127,7 @@ func (d *directory) noticeDownloads() {
 	}
 }
 
-// packageOf returns what the calls that share a download have in common.
+// packageOf returns the source of a record without its subdirectory, and its version. Calls with the same result share one download.
 func (d *directory) packageOf(record config.ModuleEntry) string {
 	source, _ := module.ParseSource(record.Source, d.locked.tool)
 	return source.Package + " " + record.Version
@@ -127,20 +135,24 @@ func (d *directory) packageOf(record config.ModuleEntry) string {
 
 func (d *directory) packageDir(key string) string { return filepath.Join(d.path, key) }
 
+// asideDir returns the directory to which a replacement moves the edited files of a call's copy.
 func (d *directory) asideDir(key string) string { return filepath.Join(d.path, replacedDir, key) }
 
-// cloneOf tells the tool's clones of a Git repository apart. It is empty for a copy that is none.
+// cloneOf returns a digest of the size and time of dir/.git/config, which tells Terraform's clones of a Git repository apart. It returns ""
+// for a copy that is no clone.
 func cloneOf(dir string) string { return digest.Stat(filepath.Join(dir, ".git", "config")) }
 
 func (d *directory) isConfiguration(name string) bool {
 	return filekind.IsConfiguration(path.Base(name), d.locked.tool)
 }
 
+// copyOf returns the copy of the call with this key, which need not exist, with the executable files of its stamp.
 func (d *directory) copyOf(key string) inplace.Copy {
 	return inplace.Copy{Dir: d.packageDir(key), IsConfiguration: d.isConfiguration, Executable: d.stamps[key].Executable}
 }
 
-// versionOf returns the version that is installed for a call, unless the call has had another source.
+// versionOf returns the version that modules.json has for a call. It returns "" if the call is not installed, or was installed from another
+// source.
 func (d *directory) versionOf(key string, source module.Source) string {
 	if d.old[key].Source != source.ForTool() {
 		return ""
@@ -148,7 +160,8 @@ func (d *directory) versionOf(key string, source module.Source) string {
 	return d.old[key].Version
 }
 
-// isServed reports whether a call has a copy of a package, edited or not.
+// isServed reports whether a call has a copy of pkg, edited or not: modules.json has the call's source and version, the stamp is that of
+// pkg, and the recorded directory exists at the expected place in the copy. It compares no file.
 func (d *directory) isServed(call config.ModuleEntry, pkg *stage.RemoteModule) bool {
 	old := d.old[call.Key]
 	call.Dir = old.Dir
@@ -164,13 +177,18 @@ func (d *directory) isServed(call config.ModuleEntry, pkg *stage.RemoteModule) b
 	return call == old && s.isOf(pkg.Package) && isInPlace && cmp.Or(lockedDir, dir) == dir
 }
 
-// isCurrent is isServed for a copy that needs no closer look.
+// isCurrent reports whether a call has a served copy of pkg that needs no closer look: its configuration files have the times of the stamp,
+// and the content of the package. It does not compare data files.
 func (d *directory) isCurrent(call config.ModuleEntry, pkg *stage.RemoteModule) bool {
 	return d.isServed(call, pkg) && d.isUntouched(d.old[call.Key], d.stamps[call.Key]) && d.loadsLockedFiles(call.Key)
 }
 
-// keeps reports whether a served copy stays as it is. An edited one does, as with the tool, until the lock moves or an upgrade flag asks
-// for a new one. A missing file is no edit unless it is configuration: roots leave out BUILD files, and archives of CI hidden ones.
+// keeps compares all files of a served copy with its stamp, and reports whether the copy can stay. It also makes files executable again
+// that have lost their mode.
+//
+// An unchanged copy stays. An edited one stays with a warning, as with plain Terraform, unless isUpgrade is set. A copy must be replaced if
+// it lacks all files, or if missing data files are its only difference. Those are no edit, because root targets omit BUILD files, and
+// archives of CI omit hidden ones.
 func (d *directory) keeps(key string, isUpgrade bool) bool {
 	s, files := d.stamps[key], d.copyOf(key)
 	stat := d.statOf(d.old[key])
@@ -199,7 +217,7 @@ func (d *directory) keeps(key string, isUpgrade bool) bool {
 	return true
 }
 
-// forgetStamps is for copies that the tool is about to replace.
+// forgetStamps deletes the file with the stamps of all copies. Call it when Terraform is about to replace them all.
 func (d *directory) forgetStamps() error {
 	if err := os.Remove(filepath.Join(d.path, stampsFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -211,6 +229,7 @@ func (d *directory) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
 
+// show returns a path in the modules directory as modules.json would spell it, such as .terraform/modules/net.
 func (d *directory) show(path string) string {
 	return filepath.Join(d.spelled, fsutil.Relative(d.path, path))
 }

@@ -17,27 +17,30 @@ import (
 // UnknownContent stands in a stamp for a file that may not be the package's. It matches no file, so a replacement sets that file aside.
 const UnknownContent = "unknown"
 
-// isDownload reports whether the tool has installed the copy of a call.
+// isDownload reports whether a call has a copy that modules.json lists, but no stamp vouches for. Terraform has then downloaded it itself.
 func (d *directory) isDownload(key string) bool {
 	_, isRecorded := d.old[key]
 	return isRecorded && d.stamps[key].Content == "" && fsutil.Exists(d.packageDir(key))
 }
 
-// noteAdoption comes before a package replaces the copy of a call, whose version may be the user's choice and no guess of ours.
+// noteAdoption must be called before a package replaces the copy of a call. It marks the new copy as adopted if the old one was Terraform's
+// own download, or was adopted itself, and has the wanted source and version. That version may be the user's choice and no guess of ours,
+// so the lock target keeps it when it first locks the directory.
 func (d *directory) noteAdoption(wanted config.ModuleEntry) {
 	old, isUsers := d.old[wanted.Key], d.isDownload(wanted.Key) || d.stamps[wanted.Key].IsAdopted
 	d.adopted[wanted.Key] = isUsers && old.Source == wanted.Source && old.Version == wanted.Version
 	if d.adopted[wanted.Key] && d.locked.isJoining() {
-		d.locked.Records.IsCovered(d.locked.dir) // the next lock is asked once, and modules.json lacks this call during the replacement
+		d.locked.Records.IsCovered(d.locked.dir) // makes and keeps the forecast now, since modules.json lacks this call during the replacement
 	}
 }
 
-// withDownload returns the stamp of a copy that is about to be replaced. It adds the files of the tool's download, or fileset() would find
-// a data file that the locked package lacks. After a change of the source or version, or without a record, that is every file: the tool
-// would delete them all.
+// withDownload returns the stamp with which a copy is replaced. A served copy keeps its stamp. For Terraform's own download, the stamp
+// lists the downloaded files, so that the replacement removes them. Otherwise fileset() would find a data file that the locked package
+// lacks. These are the files of the clone's commit. After a change of the source or version, or without a record, they are all files, since
+// Terraform would delete them all.
 //
-// untouched says of those files whether nothing shows an edit. They are set aside all the same, but that they differ from another release
-// is no reason for a warning.
+// untouched is true for those files in which nothing shows an edit. They are set aside all the same, but without a warning, since they only
+// differ from another release.
 func (d *directory) withDownload(
 	ctx context.Context, wanted config.ModuleEntry, pkg *stage.RemoteModule,
 ) (_ moduleStamp, untouched inplace.Clone) {
@@ -63,8 +66,9 @@ func (d *directory) withDownload(
 	return moduleStamp{Files: files}, untouched
 }
 
-// committedFiles reads the commit that the tool has downloaded for a call. Of several calls of one package, only one gets a .git.
-// The others have copies of that clone, so their files are compared with its commit.
+// committedFiles returns the files of the commit that Terraform has downloaded for a call, and whether each is unchanged. Of several calls
+// of one package, only one gets a .git. For the others, committedFiles compares their files with the commit of that clone. The result is
+// empty if there is no clone.
 func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) inplace.Clone {
 	if clone := inplace.ReadClone(ctx, d.packageDir(key)); clone != nil {
 		return clone
@@ -82,7 +86,8 @@ func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.R
 	return files
 }
 
-// noteTrial comes before a package replaces the copy of a call, which may be the tool's clone of another ref.
+// noteTrial must be called before pkg replaces the copy of a call. If that copy is Terraform's own clone of another Git source, such as
+// another ref, noteTrial passes it to records.Reader.NoteTrial. Otherwise it does nothing.
 func (d *directory) noteTrial(ctx context.Context, key string, pkg *stage.RemoteModule) error {
 	tried, _ := module.ParseSource(d.old[key].Source, d.locked.tool)
 	if !d.isDownload(key) || !tried.IsGit() || tried.Package == module.WithoutCommit(pkg.Source) {
@@ -91,12 +96,14 @@ func (d *directory) noteTrial(ctx context.Context, key string, pkg *stage.Remote
 	return d.locked.Records.NoteTrial(ctx, filepath.Join(d.path, trialsFile), d.packageDir(key), *pkg)
 }
 
-// CheckTrials is records.Reader.CheckTrials for the copies of a TF_DATA_DIR.
+// CheckTrials returns records.ErrBehindTrial if one of the calls has a locked commit that is older than the code which the copies in
+// dataDir had from another ref.
 func (l *Locked) CheckTrials(ctx context.Context, dataDir string, calls []records.Call) error {
 	return l.Records.CheckTrials(ctx, fsutil.Absolute(l.place.Dir, filepath.Join(modulesDir(dataDir), trialsFile)), calls)
 }
 
-// satisfies reports whether the tool would keep the copy that a call has.
+// satisfies reports whether Terraform would keep the copy that a call has: it exists, it was installed from the same source, and for a
+// registry's module its version meets the call's constraint.
 func (d *directory) satisfies(call config.Call, source module.Source) bool {
 	old := d.old[call.Key]
 	if old.Source != source.ForTool() || !fsutil.Exists(fsutil.Absolute(d.root, old.Dir)) {

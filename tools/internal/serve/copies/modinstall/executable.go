@@ -2,7 +2,8 @@ package modinstall
 
 import "rules_tf_mirror/tools/internal/serve/packages/stage"
 
-// listExecutable completes the stamp of an earlier release. If the package cannot be fetched, the copy serves as it is.
+// listExecutable adds the names of the executable files to a stamp from an earlier release, which lacks them. For that it fetches and
+// unpacks pkg, and ignores a failure. It does nothing in a refresh, or if the stamp is that of another package.
 func (w *walk) listExecutable(key string, pkg *stage.RemoteModule) {
 	s := w.dir.stamps[key]
 	if s.Executable != nil || !s.isOf(pkg.Package) || w.isRefresh {
@@ -14,8 +15,8 @@ func (w *walk) listExecutable(key string, pkg *stage.RemoteModule) {
 	}
 }
 
-// restoreExecutable is for the artifact of a CI job, which loses the modes of scripts, so that an apply would fail midway. It only
-// warns, because the tool itself accepts such a copy, and the scripts may be unused.
+// restoreExecutable makes the named files of a call's copy executable again. The artifact of a CI job loses the modes of scripts, so that
+// an apply would fail midway. A failure only adds a warning, because Terraform itself accepts such a copy, and the scripts may be unused.
 func (d *directory) restoreExecutable(key string, names []string) {
 	if err := d.copyOf(key).RestoreExecutable(names); err != nil {
 		d.warn("cannot make the scripts in %s executable again: %v", d.show(d.packageDir(key)), err)

@@ -22,13 +22,14 @@ type Forecast struct {
 	isUpgrade bool
 }
 
-// Forecast returns an empty forecast for a command.
+// Forecast returns an empty forecast for a command. To fill it, read the configuration with its Options.
 func (l *Locked) Forecast(c Command, facts fact.Facts) *Forecast {
 	upgrade, _ := c.upgrade()
 	return &Forecast{dir: openDirectory(l, c.DataDir), facts: facts, isUpgrade: upgrade != ""}
 }
 
-// Options returns those that read the configuration as it will be, from the facts in place of installed modules.
+// Options returns o changed so that reading the configuration follows remote calls through the facts, instead of the installed modules.
+// That reading adds the packages that have no copy yet to f.Modules.
 func (f *Forecast) Options(o config.Options) config.Options {
 	o.Tests = o.Tests && o.TestDir == "" // a RemoteCall does not say that it is in such a test, which has its own versions
 	o.Remote = f.visit
@@ -40,6 +41,8 @@ func (f *Forecast) Options(o config.Options) config.Options {
 	return o
 }
 
+// visit selects the package of a remote call, and adds it to f.Modules unless some copy already has it. It returns the calls inside that
+// module, from the facts. It returns nil if the call has no package, or the facts lack its calls.
 func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
 	l := f.dir.locked
 	call := config.Call{Site: remote.Site, Source: remote.Source, Version: remote.Version}
@@ -66,7 +69,8 @@ func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
 	return &config.Remote{Source: source.Short(l.tool), Version: chosen.pkg.Version, Package: name, ModuleCalls: calls}
 }
 
-// hasCopyOf spares the fetch of a module whose copy has outlived Bazel's repository.
+// hasCopyOf reports whether the stamp of any call has the content hash of p. Such a module need not be fetched early, even if Bazel's
+// repository is gone.
 func (d *directory) hasCopyOf(p fact.ModulePackage) bool {
 	return xslices.Any(maps.Values(d.stamps), func(s moduleStamp) bool { return s.Content == p.Content })
 }

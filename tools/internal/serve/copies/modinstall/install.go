@@ -18,7 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Command is a command of the tool that is about to run.
+// Command is a command of Terraform that is about to run.
 type Command struct {
 	DataDir string // TF_DATA_DIR
 	Line    tfcli.CommandLine
@@ -28,13 +28,15 @@ type Command struct {
 	KeepsCopies bool // a copy that satisfies its call stays, because a saved plan may need it
 }
 
-// installsModules is false for -from-module, whose configuration does not exist yet.
+// installsModules reports whether the command is init or get, without -get=false. It is false with -from-module, because the configuration
+// does not exist yet.
 func (c Command) installsModules() bool {
 	isInstaller := c.Line.Command == "init" || c.Line.Command == "get"
 	return isInstaller && !c.Line.Disabled("get") && c.Line.Value("from-module") == ""
 }
 
-// upgrade returns the flag that asks for new copies of all modules, and the one that keeps the tool from downloading them.
+// upgrade returns the command's flag that asks for new copies of all modules: -upgrade for init, or -update for get. off is the flag that
+// keeps Terraform from downloading them itself. Without such a flag, name is "".
 func (c Command) upgrade() (name string, off tfcli.Flag) {
 	switch {
 	case c.Line.Command == "init" && c.Line.Enabled("upgrade"):
@@ -45,7 +47,7 @@ func (c Command) upgrade() (name string, off tfcli.Flag) {
 	return "", tfcli.Flag{}
 }
 
-// Result says how to run the tool afterwards, and what to tell the user.
+// Result says how to run Terraform afterwards, and what to tell the user.
 type Result struct {
 	Flags     []tfcli.Flag // to append to its arguments
 	Changes   []string     // a line for each copy that has been replaced
@@ -57,8 +59,12 @@ type Result struct {
 	Calls []records.Call // all remote ones
 }
 
-// Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
-// not run, since it would download what has been refused.
+// Install puts the locked modules into place before init or get, and does nothing for other commands. It writes nothing unless the
+// directory calls a locked module. After an error, Terraform must not run, since it would download what has been refused.
+//
+// Calls that are not locked, and remote modules under -from-module, are left to Terraform with a warning. Under --locked, they cause
+// ErrUnverified. With an upgrade flag, the result has a flag that keeps Terraform from downloading the modules again, unless some call is
+// not locked: Terraform then downloads all of them.
 func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
 	if from := c.Line.Value("from-module"); from != "" && l.needsDownload(from) {
 		if !c.OnlyLocked {
@@ -92,7 +98,7 @@ func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
 	return result, err
 }
 
-// needsDownload reports whether the source of -from-module is remote, or calls a remote module.
+// needsDownload reports whether the source of -from-module is not an existing local directory, or calls a module that is not local.
 func (l *Locked) needsDownload(from string) (isRemote bool) {
 	dir := fsutil.Absolute(l.place.Dir, from)
 	if !fsutil.Exists(dir) {
@@ -105,7 +111,8 @@ func (l *Locked) needsDownload(from string) (isRemote bool) {
 	return isRemote
 }
 
-// Refresh is Install before another command, for a directory that a Watch has found outdated. It also records new local calls.
+// Refresh replaces the outdated copies before a command other than init or get, in a directory that a Watch has found outdated. It also
+// adds new local calls to modules.json. Unlike Install, it does not report calls that are not locked.
 func (l *Locked) Refresh(ctx context.Context, c Command) (Result, error) {
 	w := walk{locked: l, isRefresh: true}
 	return w.run(ctx, c)
@@ -140,9 +147,11 @@ type pass struct {
 // errQueued says that a call is in the batch of this pass, so its module cannot be read yet.
 var errQueued = errors.New("the copy is about to be replaced")
 
+// run takes the directory's file locks, serves all remote calls, and then saves modules.json and the stamps. It saves them only if a call
+// was served, or in a refresh. A call that fails does not keep the others from being served, and the error joins all failures.
 func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	root := w.locked.place.Dir
-	if w.target == nil { // which has a lease
+	if w.target == nil { // a root target has its own lease instead
 		w.follow = func(install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry {
 			return w.locked.follow(c, install)
 		}
@@ -170,8 +179,11 @@ func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	return result, errors.Join(w.failures...)
 }
 
-// turnAt excludes a command in a container, which has another path and cache. take locks the directory of the copies once it exists, and
-// is called again by a first init that creates it. The root itself cannot serve: a script may run `flock . terraform init`.
+// turnAt returns the functions that take and end this command's turn at the modules directory. take locks that directory, unless it is
+// locked already or does not exist yet, so a first init calls take again after creating it.
+//
+// This lock also excludes a command in a container, which has another path and cache. The root module's directory cannot serve, because a
+// script may run `flock . terraform init`.
 func turnAt(ctx context.Context, modules string) (take, end func()) {
 	var release func()
 	take = func() {
@@ -186,8 +198,9 @@ func turnAt(ctx context.Context, modules string) (take, end func()) {
 	}
 }
 
-// serveAll returns the records of all calls. A pass stops at the copies that need replacing, and replaces them together. The next pass
-// then finds the calls in those copies, and the last one sees the whole configuration.
+// serveAll gives every locked call its copy, and returns the records of all calls for modules.json. Each pass reads the configuration,
+// stops at the copies that need replacing, and replaces them together. The next pass finds the calls in those copies, and the last one sees
+// the whole configuration.
 func (w *walk) serveAll(ctx context.Context) []config.ModuleEntry {
 	w.outcomes = map[config.Call]outcome{}
 	for {
@@ -201,14 +214,16 @@ func (w *walk) serveAll(ctx context.Context) []config.ModuleEntry {
 	}
 }
 
-// follow calls install for each remote call of the directory, as init would.
+// follow reads the directory's configuration and tests as init would, calls install for each remote call, and returns the records of all
+// calls.
 func (l *Locked) follow(c Command, install func(config.Call) (config.ModuleEntry, bool)) []config.ModuleEntry {
 	return config.Follow(l.place.Dir, config.Options{
 		Tool: l.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: install,
 	})
 }
 
-// parseCall returns the source of a call, or why the call is left to the tool.
+// parseCall returns the source of a call, or why the call is left to Terraform. That is an error of stage.ParseCall, or, for a release that
+// compares sources as text, a spelling that it would not recognize in modules.json.
 func (l *Locked) parseCall(call config.Call, served []config.ModuleEntry) (module.Source, error) {
 	source, err := stage.ParseCall(call, l.tool, served)
 	if err == nil && l.ComparesText {
@@ -217,6 +232,11 @@ func (l *Locked) parseCall(call config.Call, served []config.ModuleEntry) (modul
 	return source, err
 }
 
+// visit handles one remote call while the configuration is read. It links an absolute path in the checkout, and serves a locked module. It
+// adds the call to w.served, w.unlocked or w.failures, unless its copy is only queued. The second result says whether the module can be
+// read now.
+//
+// Outside the checkout, it leaves Terraform's own download alone.
 func (w *walk) visit(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if w.plan != nil {
 		return w.visitForPlan(ctx, call)
@@ -254,10 +274,13 @@ func (w *walk) visit(ctx context.Context, call config.Call) (config.ModuleEntry,
 	return record, err == nil
 }
 
+// atCall prefixes err with the file, line and address of a call.
 func atCall(call config.Call, err error) error {
 	return fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err)
 }
 
+// serveOnce calls serve the first time that a pass reaches a call. In later passes it returns the call's outcome, which for a queued call
+// is that of its replacement.
 func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.Source) (config.ModuleEntry, error) {
 	o, isKnown := w.outcomes[call]
 	if !isKnown {
@@ -267,6 +290,9 @@ func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.So
 	return o.record, o.err
 }
 
+// serve selects the package of a call, and returns the call's present record if its copy can stay. Otherwise it adds the call to the batch,
+// and returns errQueued. With keepsCopies, any copy stays that satisfies the call, even if locked.tfversions cannot be read. For a root
+// target, serveTarget decides.
 func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.ModuleEntry, error) {
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
 	if err != nil && w.keepsCopies && w.locked.Check() != nil && w.dir.satisfies(call, source) {
@@ -276,7 +302,7 @@ func (w *walk) serve(ctx context.Context, call config.Call, source module.Source
 		return config.ModuleEntry{}, err
 	}
 	w.listExecutable(call.Key, chosen.pkg)
-	if w.target != nil || w.keepsCopies { // which keep a copy without comparing all of its files
+	if w.target != nil || w.keepsCopies { // these keep a copy without comparing all of its files
 		w.dir.restoreExecutable(call.Key, w.dir.stamps[call.Key].Executable)
 	}
 	if w.target != nil {

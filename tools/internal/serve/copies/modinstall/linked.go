@@ -15,9 +15,10 @@ import (
 // A call with an absolute path in the checkout is local. Terragrunt generates one from get_repo_root(). The tools install it as a link,
 // and would then download the modules that it calls, so the link is served too.
 
-// linkOf returns the record of such a call, and the target of its link. The target is empty for any other call.
+// linkOf returns the record of a call whose source is an existing absolute path in the checkout, and the target of its link. The target is
+// "" for any other call, and for a release that compares sources as text. linkOf creates nothing.
 func (d *directory) linkOf(call config.Call) (record config.ModuleEntry, target string) {
-	if d.locked.ComparesText { // it would replace the link, and download the modules below it
+	if d.locked.ComparesText { // that release would replace the link, and download the modules below it
 		return record, ""
 	}
 	place := d.locked.place
@@ -35,12 +36,14 @@ func (d *directory) linkOf(call config.Call) (record config.ModuleEntry, target 
 	return record, target
 }
 
+// linkTarget returns the target of the symbolic link that a call has in place of a copy, or "".
 func (d *directory) linkTarget(key string) string {
 	target, _ := os.Readlink(d.packageDir(key)) // a copy has none
 	return target
 }
 
-// link replaces whatever a call has had.
+// link gives a call a symbolic link to target, unless it has that link already. It first removes the call's copy or other link with
+// removeCopy, and returns inuse.ErrApplying if an apply is using it.
 func (d *directory) link(key, target string) error {
 	if d.linkTarget(key) == target {
 		return nil
@@ -58,7 +61,8 @@ func (d *directory) link(key, target string) error {
 	return os.Symlink(target, d.packageDir(key))
 }
 
-// unlink makes way for a copy, if a call has a link. The files behind it are the user's.
+// unlink removes a call's symbolic link, if it has one, to make way for a copy. It leaves the files behind the link alone, since they are
+// the user's. It returns inuse.ErrApplying if an apply is using them.
 func (d *directory) unlink(key string) error {
 	if d.linkTarget(key) == "" {
 		return nil
@@ -69,7 +73,8 @@ func (d *directory) unlink(key string) error {
 	return os.Remove(d.packageDir(key))
 }
 
-// removeCopy sets a copy aside unless its stamp lists all of its files, since the module may have written a key there.
+// removeCopy deletes a call's link or copy. If the copy has an edited file, or one that its stamp does not list, removeCopy instead moves
+// the whole copy aside and adds a warning, since the module may have written a key there.
 func (d *directory) removeCopy(key string) error {
 	files := inplace.Copy{Dir: d.packageDir(key), IsConfiguration: func(string) bool { return true }}
 	if d.linkTarget(key) != "" {

@@ -29,11 +29,11 @@ import (
 
 // Locked is what a workspace has locked, as one directory sees it.
 type Locked struct {
-	// Fetch returns a module with its archive. It is nil if all of the mirror have theirs.
+	// Fetch returns a module with its archive. It is nil if all modules of the mirror already have their archives.
 	Fetch func(stage.RemoteModule) (stage.RemoteModule, error)
-	// ComparesText is module.ComparesText for the release that runs.
+	// ComparesText says that the release of Terraform that runs compares sources as text; see module.ComparesText.
 	ComparesText bool
-	// RewritesSources is the function of that name for the release that runs.
+	// RewritesSources is the result of the function RewritesSources for the release that runs.
 	RewritesSources bool
 	// Records has the versions of the directory.
 	Records *records.Reader
@@ -41,7 +41,7 @@ type Locked struct {
 	tool   provider.Tool
 	mirror stage.Mirror // its archives have absolute paths
 	place  locate.Place
-	dir    string                      // whose record counts; empty if that is unknown
+	dir    string                      // the directory whose record has the versions; empty if that is unknown
 	roots  func() map[string]pin.Lists // the lists of the directory's roots, by label
 
 	stamps   parsedStamps
@@ -53,7 +53,8 @@ type Locked struct {
 // counts only where no locked.tfversions has a block, as with a hand-written mirror.
 type RootsFunc func(checkout, dir string) map[string]pin.Lists
 
-// For returns what is locked for a place. A directory outside the checkout, such as a tool's temporary copy, has the file that came along.
+// For returns what is locked for a place, as with_mirror and the short commands see it. It calls rootsOf only when needed, and only inside
+// the checkout. A directory outside it, such as another program's temporary copy, uses the locked.tfversions that was copied along.
 func For(place locate.Place, mirror stage.Mirror, tool provider.Tool, rootsOf RootsFunc) *Locked {
 	l := at(place, mirror, tool)
 	l.roots = sync.OnceValue(func() map[string]pin.Lists {
@@ -65,8 +66,9 @@ func For(place locate.Place, mirror stage.Mirror, tool provider.Tool, rootsOf Ro
 	return l
 }
 
-// ForTarget returns what is locked for one target, given the part of the mirror that it has fetched. The roots of a directory can differ,
-// so root has the label of the one that runs, if any. module is the label of the directory's module.
+// ForTarget returns what is locked for one Bazel target, given the part of the mirror that it has fetched. The root targets of a directory
+// can have different versions, so root is the label of the one that runs, or "" for another kind of target. module is the label of the
+// directory's module.
 func ForTarget(place locate.Place, module, root string, mirror stage.Mirror, tool provider.Tool) *Locked {
 	l := at(place, mirror, tool)
 	l.roots = func() map[string]pin.Lists { return map[string]pin.Lists{root: {}} }
@@ -74,7 +76,8 @@ func ForTarget(place locate.Place, module, root string, mirror stage.Mirror, too
 	return l
 }
 
-// at returns a Locked that still lacks its roots.
+// at returns a Locked for a place, whose field roots the caller still has to set. Outside the checkout, its directory is a path such as
+// ../copy.
 func at(place locate.Place, mirror stage.Mirror, tool provider.Tool) *Locked {
 	l := &Locked{Records: records.In(place.Checkout, mirror, tool), tool: tool, mirror: mirror, place: place, dir: place.Name}
 	if place.IsOutside && !place.LacksUnit() {
@@ -83,16 +86,17 @@ func at(place locate.Place, mirror stage.Mirror, tool provider.Tool) *Locked {
 	return l
 }
 
-// Check returns why the directory's versions cannot be read.
+// Check returns why the directory's locked.tfversions cannot be read, such as a merge conflict, or nil.
 func (l *Locked) Check() error { return l.Records.Check(l.dir) }
 
-// record returns that of the directory, without regard to a requirement.
+// record returns the record of the directory, or nil if it has none or Check fails.
 func (l *Locked) record() *tfversions.Record {
 	record, _ := l.Records.Of(l.dir) // see Check
 	return record
 }
 
-// rootsOrSelf has the empty label for a directory without roots.
+// rootsOrSelf returns the lists of the directory's root targets, by label. For a directory without any, it returns one empty list under the
+// label "".
 func (l *Locked) rootsOrSelf() map[string]pin.Lists {
 	if len(l.roots()) == 0 {
 		return map[string]pin.Lists{"": {}}
@@ -100,5 +104,5 @@ func (l *Locked) rootsOrSelf() map[string]pin.Lists {
 	return l.roots()
 }
 
-// Roots returns the labels of the directory's roots, in order.
+// Roots returns the sorted labels of the directory's root targets.
 func (l *Locked) Roots() []string { return slices.Sorted(maps.Keys(l.roots())) }

@@ -12,8 +12,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// BeginDownloads comes before an init or get in which the tool downloads modules itself. finish records the files of the new copies, so
-// that an edit can be told from them when their calls are locked.
+// BeginDownloads must be called before an init or get in which Terraform downloads modules itself, and finish afterwards. finish records
+// the fingerprints of each newly downloaded copy in a stamp that vouches for no package. When such a call is locked later, those tell the
+// user's edits from the downloaded files. finish ignores errors.
 func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish func()) {
 	before, stats := openDirectory(l, dataDir), map[string]string{}
 	for key := range before.old {
@@ -45,6 +46,7 @@ func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish fun
 	}
 }
 
+// entriesOf returns the paths of the files and directories directly in dir.
 func entriesOf(dir string) (files []string) {
 	return xslices.Map(fsutil.Names(dir), func(name string) string { return filepath.Join(dir, name) })
 }

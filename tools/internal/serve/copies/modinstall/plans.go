@@ -19,11 +19,14 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// ErrPlanOutdated stops `apply FILE`, which would run the scripts and data files of another package than the plan was made with.
+// ErrPlanOutdated fails `apply FILE`, which would run the scripts and data files of another package than the plan was made with.
 var ErrPlanOutdated = errors.New("a module has changed since the plan was saved")
 
-// BeginPlan comes before a plan, since another command may replace a copy meanwhile. finish returns the packages for the plan's mark.
-// It is nil if no copy has been served. c tells which copies the plan uses, since there are others for tests and removed calls.
+// BeginPlan reads the stamps of the served copies before a plan, since another command may replace a copy meanwhile. After the plan, finish
+// returns their packages for the plan's mark, by key, with the data files that have been rewritten. finish is nil if no copy has been
+// served.
+//
+// Only the calls that c plans get a version and a directory in the mark, since there are also copies for tests and removed calls.
 func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func() map[string]planmark.Package) {
 	d := openDirectory(l, dataDir)
 	if maps.DeleteFunc(d.stamps, func(_ string, s moduleStamp) bool { return s.Content == "" }); len(d.stamps) == 0 {
@@ -44,8 +47,9 @@ func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func
 	}
 }
 
-// FollowPlan is Refresh before `apply FILE`. It replaces only those copies that differ from the plan's packages, and only if the lock has
-// these packages, as on a runner that has last applied an earlier commit. CheckPlan refuses any others.
+// FollowPlan prepares the copies for `apply FILE`. It replaces a copy only if that may differ from the plan's package, and the locked
+// package is the plan's, as on a runner that has last applied an earlier commit. CheckPlan refuses any other difference. FollowPlan also
+// restores the modes of scripts, and the rewritten files of the plan that were set aside.
 func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) (result Result, err error) {
 	d := openDirectory(l, c.DataDir)
 	if slices.ContainsFunc(d.keysOf(plan), func(key string) bool { return d.needsPackageOf(plan, key) }) {
@@ -63,7 +67,8 @@ func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) 
 	return result, d.putBack(plan)
 }
 
-// visitForPlan is visit for FollowPlan. Whatever the lock has for the other calls does not concern the plan.
+// visitForPlan handles one remote call for FollowPlan. It queues the call if its copy may not have the plan's package, and the locked
+// package is the plan's. In all other cases it returns the installed record, since whatever else is locked does not concern the plan.
 func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if o, isKnown := w.outcomes[call]; isKnown {
 		w.failures = append(w.failures, o.err)
@@ -87,8 +92,9 @@ func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.Modul
 	return record, false
 }
 
-// CheckPlan returns ErrPlanOutdated if a copy has another package than a plan was made with. A missing copy is left to the tool, which
-// needs none for a module without scripts and data files. It may also return planmark.ErrFilesMissing.
+// CheckPlan returns ErrPlanOutdated if a copy has another package than the plan was made with. A missing copy is left to Terraform, which
+// needs none for a module without scripts and data files. If all packages match, it returns the result of checkRewritten, which may be
+// planmark.ErrFilesMissing.
 func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
 	if len(plan.Records) == 0 {
 		return nil
@@ -114,18 +120,24 @@ func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
 		ErrPlanOutdated, strings.Join(changes, "\n"), planmark.Advice)
 }
 
+// releaseOf returns the version of a record for a message, or else its source without credentials, or else "incomplete".
 func releaseOf(r config.ModuleEntry) string {
 	return cmp.Or(r.Version, module.Shown(r.Source), "incomplete")
 }
 
-// keysOf returns the calls whose files a plan takes from this directory. It names their paths, so it may use another TF_DATA_DIR.
+// keysOf returns the sorted keys of the plan's remote calls whose files are in this modules directory. A plan names the paths of its
+// modules, so it may use those of another TF_DATA_DIR.
 func (d *directory) keysOf(plan planmark.Plan) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(plan.Records)), func(key string) bool {
 		return !fsutil.IsWithin(d.packageDir(key), fsutil.Absolute(d.root, plan.Records[key].Dir))
 	})
 }
 
-// isPlanned reports whether a package will do for a call of a plan. Its content is empty if the tool has downloaded it.
+// isPlanned reports whether a package will do for the call key of a plan. found is the package's record, and content its content hash, or
+// "" if Terraform has downloaded it.
+//
+// If both the plan's mark and the package have a content hash, those decide. Otherwise the source and version must be the same. A download
+// without a version never matches a marked plan, because the same ref may have any commit.
 func (d *directory) isPlanned(plan planmark.Plan, key string, found config.ModuleEntry, content string) bool {
 	planned, marked := plan.Records[key], plan.Modules[key].Content
 	switch {
@@ -133,7 +145,7 @@ func (d *directory) isPlanned(plan planmark.Plan, key string, found config.Modul
 		return marked == content
 	case found.Source == "", normalized(found.Version) != normalized(planned.Version):
 		return false
-	case marked != "" && found.Version == "": // a download of the same ref may have any commit
+	case marked != "" && found.Version == "": // such as a Git ref
 		return false
 	}
 	a, errPlanned := module.ParseSource(planned.Source, d.locked.tool)
@@ -141,7 +153,7 @@ func (d *directory) isPlanned(plan planmark.Plan, key string, found config.Modul
 	return errPlanned != nil && errFound != nil || a.Package == b.Package // each job may put another token into a source
 }
 
-// normalized spells a version as a plan does.
+// normalized returns a version as a plan spells it, such as 1.2.0 for v1.2. Any other text stays as it is.
 func normalized(text string) string {
 	if v, err := version.NewVersion(text); err == nil {
 		return v.String()
@@ -149,14 +161,17 @@ func normalized(text string) string {
 	return text
 }
 
-// needsPackageOf reports whether a copy is not known to have the plan's package.
+// needsPackageOf reports whether a call's copy is not known to have the plan's package: it is missing, it has another package, or it is an
+// unverified download while the plan was made with a verified package.
 func (d *directory) needsPackageOf(plan planmark.Plan, key string) bool {
 	content := d.stamps[key].Content
 	isUnverified := content == "" && plan.Modules[key].Content != ""
 	return isUnverified || !fsutil.Exists(d.packageDir(key)) || !d.isPlanned(plan, key, d.old[key], content)
 }
 
-// putBack restores what a plan has packed over a file of its package, if a visit to another branch has set that aside.
+// putBack restores the data files that the plan has rewritten, such as a zip file that it has packed again, if a replacement has set them
+// aside since, as after a visit to another branch. It does so only in copies that have the plan's package, and returns inuse.ErrApplying
+// during an apply.
 func (d *directory) putBack(plan planmark.Plan) error {
 	for _, key := range d.keysOf(plan) {
 		marked, files := plan.Modules[key], d.copyOf(key)
@@ -175,7 +190,9 @@ func (d *directory) putBack(plan planmark.Plan) error {
 	return nil
 }
 
-// checkRewritten comes after putBack.
+// checkRewritten returns planmark.ErrFilesMissing if the apply may read a data file that differs from the one that the plan has rewritten.
+// An unmarked plan does not name such files, so there it looks for files that a replacement has restored since the plan was saved. Call it
+// after putBack.
 func (d *directory) checkRewritten(plan planmark.Plan) error {
 	var missing []error
 	for _, key := range d.keysOf(plan) {

@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/checkout/selection"
 )
 
-// ProviderNeed is a provider that a directory asks about.
+// ProviderNeed is a provider for which a directory needs a version.
 type ProviderNeed struct {
 	pin.Requirement
 	IsRequired bool     // by the configuration; otherwise the state may need it
@@ -20,7 +20,9 @@ type ProviderNeed struct {
 	Modules    []string // the directories of the local modules, relative to the working directory
 }
 
-// Provider returns what the lock says about a provider of the directory. An invalid file says nothing; see Check.
+// Provider returns the factors that the locked versions contribute to selecting a provider's version: Locked, Matching, Listed, HasBlock
+// and LacksBlock. The caller adds the mirrored and the present versions. If the directory has no locked version, that of its
+// -test-directory is used. An invalid locked.tfversions gives no version and no error; see Check.
 func (l *Locked) Provider(n ProviderNeed) selection.Factors {
 	r := n.Requirement
 	factors := selection.Factors{Required: r}
@@ -51,25 +53,27 @@ func (l *Locked) Provider(n ProviderNeed) selection.Factors {
 	return factors
 }
 
-// ExpectProvider returns the factors of a provider without a block, with the version that the next lock would give it.
+// ExpectProvider returns the factors of a provider without a block, with Matching set to the version that the lock target would give it;
+// see expect.
 func (l *Locked) ExpectProvider(f selection.Factors) (selection.Factors, error) {
 	return l.expect(f, l.dir, func(record *tfversions.Record) tfversions.Blocks { return l.providerIn(record, "", f.Required) })
 }
 
-// IsJoiningWith reports whether the directory has never been locked, and its first lock would keep a version from its .terraform.lock.hcl.
+// IsJoiningWith reports whether the directory has never been locked, and the lock target would keep this version of a provider from its
+// .terraform.lock.hcl.
 func (l *Locked) IsJoiningWith(source, version string) bool {
 	return l.isJoining() && l.Records.WouldKeep(l.dir, source, version)
 }
 
-// isJoining reports whether the directory has never been locked, in a workspace that locks directories.
+// isJoining reports whether the directory has no record, in a workspace that has a mirror_json and so locks directories.
 func (l *Locked) isJoining() bool { return l.mirror.MirrorJSON != "" && l.record() == nil }
 
-// HasProviders reports whether the directory has locked any provider. A new or an excluded directory has not.
+// HasProviders reports whether the directory's record has a block for any provider. That of a new or excluded directory has none.
 func (l *Locked) HasProviders() bool {
 	return slices.ContainsFunc(l.record().Parts(), func(b tfversions.Block) bool { return b.Kind == fact.OfProvider })
 }
 
-// StateProviders returns the sources that the lock keeps for the state of the directory.
+// StateProviders returns the sources of the providers that the directory's record keeps only for its state.
 func (l *Locked) StateProviders() (sources []string) {
 	for _, b := range l.record().Parts() {
 		if b.State == tfversions.Kept {
@@ -79,8 +83,9 @@ func (l *Locked) StateProviders() (sources []string) {
 	return sources
 }
 
-// byHand returns the version that the user has listed for the directories that locking cannot read. Without mirror_json that is all of
-// them.
+// byHand returns the version that a hand-written entry gives the requirement r, or "". Such entries are meant for the directories that the
+// lock target cannot read. entries are all entries that r allows, and listed the hand-written ones among them. Without a mirror_json, all
+// are hand-written. With one, a single listed entry is used even if pin.Choose selects none.
 func (l *Locked) byHand(r pin.Requirement, entries, listed []pin.Entry) string {
 	if l.mirror.MirrorJSON == "" {
 		listed = entries
@@ -92,7 +97,9 @@ func (l *Locked) byHand(r pin.Requirement, entries, listed []pin.Entry) string {
 	return version
 }
 
-// ofRoots returns the distinct versions that the roots of the directory use, or else its own. hasBlock says that locked.tfversions has one.
+// ofRoots returns the distinct, allowed versions of a provider that the directory's root targets use, or that the directory itself uses if
+// it has no such target. For each, the block in the record of dir comes first, then the target's own list, and then byHand. With a
+// providers.json of the former format, the list comes first. hasBlock says that some version is from locked.tfversions.
 func (l *Locked) ofRoots(n ProviderNeed, dir, byHand string) (versions []string, hasBlock bool) {
 	need := former.Need{Requirement: n.Requirement, WithUnit: true}
 	for _, module := range n.Modules {
@@ -113,7 +120,9 @@ func (l *Locked) ofRoots(n ProviderNeed, dir, byHand string) (versions []string,
 	return slices.Compact(slices.Sorted(slices.Values(versions))), hasBlock
 }
 
-// providerIn returns the allowed block of a provider. A unit without a source may run in its own directory, like the module there.
+// providerIn returns the block of record that has an allowed version of a provider for the root target label, or for the directory if label
+// is "". In a unit's copy, it returns the unit's block instead. It also falls back on that block, because a unit without a source may run
+// in its own directory, like the module there.
 func (l *Locked) providerIn(record *tfversions.Record, label string, r pin.Requirement) tfversions.Blocks {
 	own := record.OfTarget(tfversions.TargetName(l.dir, label), r.Source).Find(r.Source, "", r.Allows)
 	if len(own) > 0 && l.place.Unit == "" {

@@ -18,8 +18,8 @@ func (d *directory) recordsFile() string {
 	return filepath.Join(d.path, filepath.Base(stage.ModulesFile))
 }
 
-// save writes the stamps, and the records of the calls that were followed. Like the tool, it keeps the records of other calls, unless
-// a module above them has been replaced.
+// save writes the stamps, and adds the records of the followed calls to modules.json, which it writes only if that changes it. Like
+// Terraform, it keeps the records of other calls, unless a module above them has another source or version now.
 func (d *directory) save(followed []config.ModuleEntry) error {
 	all := maps.Clone(d.old)
 	for _, r := range d.asToolRecords(followed) {
@@ -39,12 +39,14 @@ func (d *directory) save(followed []config.ModuleEntry) error {
 	return d.writeRecords(all)
 }
 
+// writeRecords replaces modules.json with the given records and the entry of the root module.
 func (d *directory) writeRecords(byKey map[string]config.ModuleEntry) error {
 	called := slices.DeleteFunc(slices.Collect(maps.Values(byKey)), func(r config.ModuleEntry) bool { return r.Key == "" })
 	return fsutil.Write(d.recordsFile(), stage.FormatRecords(called), 0o644)
 }
 
-// asToolRecords returns the records of a configuration with the Dir and the Source that the tool gives each local call.
+// asToolRecords returns a copy of the records in which each local call has the Dir and the Source that Terraform would write. The record of
+// a module must precede those of its calls.
 func (d *directory) asToolRecords(followed []config.ModuleEntry) []config.ModuleEntry {
 	all := slices.Clone(followed)
 	for i, r := range all {
@@ -57,8 +59,8 @@ func (d *directory) asToolRecords(followed []config.ModuleEntry) []config.Module
 	return all
 }
 
-// RewritesSources reports whether a release is known to resolve the links in a local source within a remote module. An unknown version
-// is empty.
+// RewritesSources reports whether a release is known to resolve the symbolic links in a local source within a remote module, and to record
+// the result. Only recent releases of OpenTofu do. It is false for an unknown version, which is empty.
 func RewritesSources(tool provider.Tool, version string) bool {
 	isIn := func(constraint string) bool {
 		return pin.Requirement{Kind: pin.Provider, Constraint: constraint}.Allows(version)
@@ -66,9 +68,11 @@ func RewritesSources(tool provider.Tool, version string) bool {
 	return tool == provider.OpenTofu && (isIn("~> 1.12.15") || isIn(">= 1.13.13"))
 }
 
-// localSource returns the Source of a local call, given its Dir. Where that is absolute, as behind an absolute TF_DATA_DIR, OpenTofu may
-// replace the source in an installed module with the way to Dir. With any other Source, plan fails, and init downloads the modules below
-// the call. What the tool has recorded stays, because its version is unknown under tf.local.
+// localSource returns the Source that modules.json must have for the local call r, in the module at parent. That is r.Source, except under
+// OpenTofu if the call is inside an installed module and r.Dir is absolute, as behind an absolute TF_DATA_DIR.
+//
+// There, a release that rewrites sources expects the relative path from parent to r.Dir. With any other Source, plan fails, and init
+// downloads the modules below the call. A rewritten Source that OpenTofu has recorded stays, because its version is unknown under tf.local.
 func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	isInInstalled := filepath.IsAbs(parent) == filepath.IsAbs(d.spelled) && fsutil.IsWithin(d.spelled, parent)
 	if d.locked.tool != provider.OpenTofu || !filepath.IsAbs(r.Dir) || !isInInstalled {
@@ -86,7 +90,8 @@ func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	return config.CleanLocal(fsutil.Relative(fsutil.Absolute(d.root, parent), r.Dir))
 }
 
-// parentDir returns the Dir of the module that has a call, given the records before it. The key of a test's call has dots of its own.
+// parentDir returns the Dir of the module that contains the call with this key, given the records before it, or "." for the root module. It
+// searches the records, because the key of a test's call has dots of its own.
 func parentDir(key string, earlier []config.ModuleEntry) string {
 	for _, r := range slices.Backward(earlier) {
 		if name, isBelow := strings.CutPrefix(key, r.Key+"."); isBelow && !strings.Contains(name, ".") {
@@ -96,8 +101,8 @@ func parentDir(key string, earlier []config.ModuleEntry) string {
 	return "."
 }
 
-// localDir returns the Dir of a local module, which is its path.module. The tool resolves links, so the result is absolute if the
-// parent's is, or if a link has an absolute target.
+// localDir returns the Dir of the local module at source in parent, which is its path.module. Terraform resolves symbolic links, so the
+// result is absolute if parent is, or if a link on the way has an absolute target. Otherwise it is relative to the root module.
 func (d *directory) localDir(parent, source string) string {
 	dir := filepath.Join(parent, source)
 	real := fsutil.RealPath(fsutil.Absolute(d.root, dir))

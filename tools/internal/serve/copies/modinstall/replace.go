@@ -51,7 +51,9 @@ type outcome struct {
 	err    error
 }
 
-// enqueue verifies the package of a call, and adds the call to a batch. It changes no copy.
+// enqueue verifies and unpacks the package of a call, and adds the call to a batch. It changes no copy, but removes a link that the call
+// has, and notes a trial or an adoption. It returns inuse.ErrApplying if an apply is using the copy, unless the replacement would only
+// restore missing files.
 func (d *directory) enqueue(
 	ctx context.Context, b *batch, call config.Call, record config.ModuleEntry, pkg *stage.RemoteModule, subdir string,
 ) error {
@@ -85,7 +87,8 @@ func (d *directory) enqueue(
 	return nil
 }
 
-// nameOf returns the source of a package without credentials, and its version or commit.
+// nameOf returns the name of a package for messages: its source without credentials, and its version or the first 12 characters of its
+// commit.
 func (d *directory) nameOf(pkg *stage.RemoteModule) string {
 	name := printable.Line(module.Shown(pin.Short(pkg.Source, d.locked.tool)))
 	switch {
@@ -97,7 +100,9 @@ func (d *directory) nameOf(pkg *stage.RemoteModule) string {
 	return name
 }
 
-// replaceAll gives each call of a batch its package. The last call of a package takes the unpacked files, and the others copy them.
+// replaceAll gives each call of a batch its package, and returns the outcome of each. It first calls unrecord, and changes no copy if that
+// fails. After that, one call's failure does not affect the others. The last call of a package takes the unpacked files, and the others
+// copy them.
 func (d *directory) replaceAll(b batch) map[config.Call]outcome {
 	outcomes := map[config.Call]outcome{}
 	if err := d.unrecord(b); err != nil {
@@ -128,7 +133,8 @@ func (d *directory) replaceAll(b batch) map[config.Call]outcome {
 	return outcomes
 }
 
-// unrecord comes before copies are changed, so that after a kill neither the tool nor the wrapper takes one for a whole package.
+// unrecord removes the calls of a batch from modules.json, and writes an interim stamp for each of their existing copies. It must precede
+// any change of those copies, so that after a kill neither Terraform nor the wrapper takes one for a whole package.
 func (d *directory) unrecord(b batch) error {
 	records := maps.Clone(d.old)
 	for _, r := range b.replacements {
@@ -153,7 +159,9 @@ func (d *directory) unrecord(b batch) error {
 	return d.writeStamps()
 }
 
-// interimStamp has the files of both packages, since the command after a kill may want either, or a third.
+// interimStamp returns the stamp that a copy has while it is being replaced. It vouches for no package, and lists the files of both the old
+// package and fresh, since the command after a kill may want either, or a third. Where the two differ, Files has the old content, and Next
+// the new.
 func (d *directory) interimStamp(key string, fresh inplace.Files) moduleStamp {
 	found := d.stamps[key]
 	s := moduleStamp{Files: maps.Clone(fresh), Next: inplace.Files{}}
@@ -167,7 +175,9 @@ func (d *directory) interimStamp(key string, fresh inplace.Files) moduleStamp {
 	return s
 }
 
-// replace gives a call its package. The files that the module has written stay.
+// replace moves the package fresh into a call's copy, and updates the stamp in memory. The files that the module has written stay, and
+// edited files are set aside with a warning. It adds a line to d.changes if the copy had another package, and otherwise the package's name
+// to d.installed.
 func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	key := r.record.Key
 	files, old := d.copyOf(key), maps.Clone(d.stamps[key].Files)
@@ -214,7 +224,8 @@ func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	return nil
 }
 
-// hasMoved reports whether a copy had another package before. Of the tool's own download, only the version or the files can tell.
+// hasMoved reports whether a replacement has given a copy another package than it had: another version, content hash or commit. Terraform's
+// own download has no content hash, so there it is true if the version differs, or if files were set aside or deleted.
 func hasMoved(previous, current moduleStamp, result inplace.Result) bool {
 	switch {
 	case previous.Version != "" && previous.Version != current.Version:
@@ -225,7 +236,7 @@ func hasMoved(previous, current moduleStamp, result inplace.Result) bool {
 	return previous.Content != current.Content || previous.Commit != "" && previous.Commit != current.Commit
 }
 
-// unpackOnce is unpack for a package that a batch may have already.
+// unpackOnce unpacks a package only the first time that a batch needs it. Later calls get the same result, or the same error.
 func (d *directory) unpackOnce(b *batch, pkg *stage.RemoteModule) (inplace.Package, error) {
 	if fresh, isUnpacked := b.unpacked[pkg.Package]; isUnpacked || b.failed[pkg.Package] != nil {
 		return fresh, b.failed[pkg.Package]
@@ -239,7 +250,8 @@ func (d *directory) unpackOnce(b *batch, pkg *stage.RemoteModule) (inplace.Packa
 	return fresh, nil
 }
 
-// unpack verifies a package, and puts its files into a scratch directory beside the copies.
+// unpack fetches a package if necessary, verifies it, and unpacks it into a new scratch directory beside the copies. It creates the modules
+// directory, and takes this command's turn there.
 func (d *directory) unpack(pkg stage.RemoteModule) (fresh inplace.Package, err error) {
 	if d.locked.Fetch != nil {
 		if pkg, err = d.locked.Fetch(pkg); err != nil {
@@ -261,7 +273,7 @@ func (d *directory) unpack(pkg stage.RemoteModule) (fresh inplace.Package, err e
 	return inplace.Unpacked(dir), nil
 }
 
-// removeScratch also removes what a killed command has left.
+// removeScratch deletes all scratch directories beside the copies, including those that a killed command has left. It ignores errors.
 func (d *directory) removeScratch() {
 	d.takeTurn()
 	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")

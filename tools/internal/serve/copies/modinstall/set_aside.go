@@ -17,7 +17,9 @@ type asideFile struct {
 	At      time.Time `json:"at"`
 }
 
-// withSetAside returns the files of a previous stamp, and those that its replacement has set aside.
+// withSetAside returns the list of data files that were set aside, for a copy's new stamp: those of the previous stamp, and those that this
+// replacement has moved, with the present time. A new entry replaces an older one of the same package and name. Configuration files are not
+// listed.
 func (d *directory) withSetAside(previous, current moduleStamp, result inplace.Result) []asideFile {
 	if len(result.SetAside) == 0 {
 		return previous.SetAside
@@ -35,7 +37,8 @@ func (d *directory) withSetAside(previous, current moduleStamp, result inplace.R
 	return files
 }
 
-// restoredSince returns the files for which a copy has its package's content, in place of other content that was set aside after a time.
+// restoredSince returns the data files that were set aside after since, and in whose place the copy now has its package's different
+// content. A plan that was saved before may have needed the files that were set aside.
 func (d *directory) restoredSince(since time.Time, key string) inplace.Files {
 	s, restored := d.stamps[key], inplace.Files{}
 	pkg := d.packageIn(s)
@@ -50,7 +53,8 @@ func (d *directory) restoredSince(since time.Time, key string) inplace.Files {
 	return d.copyOf(key).Matching(restored)
 }
 
-// packageIn returns a digest, because a former source may have had a token.
+// packageIn returns a digest of the source, without its subdirectory, and the version of a stamp. It is a digest because a former source
+// may have had a token.
 func (d *directory) packageIn(s moduleStamp) string {
 	return digest.Of(d.packageOf(config.ModuleEntry{Source: s.Source, Version: s.Version}))
 }

@@ -24,7 +24,8 @@ type parsedStamps struct {
 	stored map[string]storedStamp // nil for a damaged file
 }
 
-// load returns the stamps that a file has now.
+// load returns the stamps that file has now, or nil if it is missing or damaged. It always reads the file, but parses it only if the text
+// has changed.
 func (p *parsedStamps) load(file string) map[string]storedStamp {
 	if text := fsutil.Load(file); text != p.text {
 		*p = parsedStamps{text: text}
@@ -35,7 +36,8 @@ func (p *parsedStamps) load(file string) map[string]storedStamp {
 	return p.stored
 }
 
-// readStamps finds none in a damaged file. Stamps share their maps and slices, so clone those before a change.
+// readStamps sets d.stamps from the stamps' file and timesDir. A damaged file has no stamps. The stamps share their maps and slices, so
+// clone those before a change.
 func (d *directory) readStamps() {
 	d.stamps = map[string]moduleStamp{}
 	stored := d.locked.stamps.load(filepath.Join(d.path, stampsFile))
@@ -48,6 +50,8 @@ func (d *directory) readStamps() {
 	d.readTimes()
 }
 
+// writeStamps saves d.stamps, unless the file already has them. A stamp with the same files as an earlier one refers to it, instead of
+// repeating them. The times go to timesDir.
 func (d *directory) writeStamps() error {
 	stamps, stored := d.writeTimes(), map[string]storedStamp{}
 	firstWith := map[string]string{} // keys, by content
@@ -67,7 +71,8 @@ func (d *directory) writeStamps() error {
 	return fsutil.SavePublicJSON(file, stored)
 }
 
-// hasFilesOf uses DeepEqual, which returns at once for a shared map, and tells a nil Executable from an empty one.
+// hasFilesOf reports whether two stamps list the same files and the same executables. DeepEqual returns at once for a shared map, and tells
+// a nil Executable from an empty one.
 func (s moduleStamp) hasFilesOf(other moduleStamp) bool {
 	return reflect.DeepEqual(s.Executable, other.Executable) && reflect.DeepEqual(s.Files, other.Files)
 }

@@ -34,7 +34,7 @@ type TargetRun struct {
 
 	// Omits reports whether a file of a package is left out of the copy in a directory.
 	Omits func(dir, name string) bool
-	// Missing says why the target has no package for a call.
+	// Missing returns the error for a call for which the target has no package.
 	Missing func(module.Source, config.Call) error
 	// Earlier has what earlier releases have installed without a stamp, by the key of the call.
 	Earlier map[string]EarlierCopy
@@ -57,7 +57,9 @@ type Installation struct {
 	verified map[string]string // the content of the copies whose data files have been checked too, by key
 }
 
-// InstallForTarget reads the configuration of a root, and installs the remote modules that it calls.
+// InstallForTarget reads the configuration of a root target, and installs the remote modules that it calls. Unlike Install, it fails for
+// any call that is not locked. For a plan, it also checks the trials of other refs. For a saved plan, it restores and checks the rewritten
+// files.
 func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installation, error) {
 	i := Installation{locked: l, omits: run.Omits, verified: map[string]string{}}
 	var errRead, errWalk error
@@ -107,13 +109,16 @@ func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installat
 	return i, w.dir.checkRewritten(run.Applied)
 }
 
-// leftToApply returns the installed record of a call, if the run must not and need not replace its copy.
+// leftToApply reports whether a root target uses a call's installed copy as it is, and returns its record. That holds if the run needs only
+// the backend, and an apply is using the copy, which therefore must not be replaced.
 func (w *walk) leftToApply(call config.Call) (_ config.ModuleEntry, isLeft bool) {
 	old, isInstalled := w.dir.old[call.Key]
 	return old, isInstalled && w.target != nil && w.target.UsesOnlyBackend && w.dir.checkUnused(call.Key) != nil
 }
 
-// serveTarget is serve for a TargetRun.
+// serveTarget returns the record of a call if its copy is served from pkg and intact. Otherwise it queues a replacement and returns
+// errQueued, or returns ErrMustChange if the run may not change copies. It returns ErrPlanOutdated if pkg is not the package of the saved
+// plan. Unless the run plans, the replacement keeps the edited data files of a copy of the same package.
 func (w *walk) serveTarget(
 	ctx context.Context, call config.Call, source module.Source, pkg *stage.RemoteModule,
 ) (config.ModuleEntry, error) {
@@ -143,7 +148,8 @@ func (w *walk) serveTarget(
 	return record, errQueued
 }
 
-// exceptionsOf returns the edited files that a replacement keeps, and the files of the package that it must not add.
+// exceptionsOf returns the exceptions of a root target's replacement, and none for any other. kept are the edited data files, if
+// r.keepsData. omitted are the files of the package that the copy lacks or has edited, and that r.omits leaves out.
 func (d *directory) exceptionsOf(r replacement, fresh inplace.Files) (kept, omitted []string) {
 	if r.omits == nil {
 		return nil, nil
@@ -159,7 +165,9 @@ func (d *directory) exceptionsOf(r replacement, fresh inplace.Files) (kept, omit
 	return kept, omitted
 }
 
-// isIntact hashes the configuration and the links of a served copy. Its data files may be large, so their sizes and times must do.
+// isIntact reports whether a served copy still has its package, for a root target. It hashes the configuration and the links. The data
+// files may be large, so they only have to exist, unless they are omitted. For a plan, they must also have the sizes and times of the
+// stamp.
 func (d *directory) isIntact(key string, run *TargetRun) bool {
 	s, dir := d.stamps[key], d.packageDir(key)
 	hashed := maps.Clone(s.Files)
@@ -174,10 +182,12 @@ func (d *directory) isIntact(key string, run *TargetRun) bool {
 	return len(d.copyOf(key).Compare(hashed).Names()) == 0 && (!run.Plans || s.Data == d.dataStatOf(key, s.Files, run.Omits))
 }
 
+// isData reports whether a file of a package is neither configuration nor a symbolic link.
 func (d *directory) isData(name string, files inplace.Files) bool {
 	return !d.isConfiguration(name) && !strings.HasPrefix(files[name], inplace.LinkPrefix)
 }
 
+// dataStatOf returns a digest of the sizes and times that a package's data files have in a call's copy, without the omitted ones.
 func (d *directory) dataStatOf(key string, files inplace.Files, omits func(dir, name string) bool) string {
 	stats, dir := map[string]string{}, d.packageDir(key)
 	for name := range files {
@@ -188,7 +198,9 @@ func (d *directory) dataStatOf(key string, files inplace.Files, omits func(dir, 
 	return digest.Of(stats)
 }
 
-// AcceptWrites comes when the run has ended. What it has written over the data files of packages is no edit, as with the plain tool.
+// AcceptWrites must be called when the run has ended. It stores the present sizes and times of the data files in the stamps of the copies
+// that the run had verified, unless their package has changed meanwhile. So what the run has written over those files is no edit, as with
+// plain Terraform.
 func (i Installation) AcceptWrites(ctx context.Context) error {
 	if len(i.verified) == 0 {
 		return nil

@@ -14,11 +14,13 @@ import (
 // file below it. So they are stored in the name of an empty directory, STAMP_STAT_DATA, which fileset() does not return.
 const timesDir = ".tfmirror-times"
 
+// timesID returns the first part of the name under which timesDir has the times of a call's stamp. It changes with the call's package.
 func (s moduleStamp) timesID(key string) string {
 	return digest.Of(key, s.Source, s.Version, s.Content)
 }
 
-// readTimes completes the stamps. An earlier release has written both values into the stamps' file.
+// readTimes sets the Stat and Data of each stamp from the names in timesDir. It keeps the values of a stamp that has them already, because
+// an earlier release has written them into the stamps' file.
 func (d *directory) readTimes() {
 	entries, _ := os.ReadDir(filepath.Join(d.path, timesDir))
 	times := map[string]string{}
@@ -34,7 +36,8 @@ func (d *directory) readTimes() {
 	}
 }
 
-// writeTimes returns the stamps without the values that it has stored. It ignores errors, since a copy without them is only hashed again.
+// writeTimes stores the Stat and Data of the stamps as names in timesDir, removes all other names there, and returns a copy of the stamps
+// without those two values. It ignores errors, since a copy without them is only hashed again.
 func (d *directory) writeTimes() map[string]moduleStamp {
 	stamps, names := maps.Clone(d.stamps), map[string]bool{}
 	for key, s := range stamps {

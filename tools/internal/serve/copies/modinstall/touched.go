@@ -17,13 +17,15 @@ import (
 
 // Only init and get compare every file of a copy. Before another command, this file decides from the configuration whether that is due.
 
-// isUntouched reports whether the configuration of a call has the times of its stamp.
+// isUntouched reports whether the configuration files of a called module still have the names, sizes and times that its stamp records, in
+// either format. It reads none of them.
 func (d *directory) isUntouched(record config.ModuleEntry, s moduleStamp) bool {
 	return s.Stat == d.statOf(record) || s.Stat == d.statOfPackage(record, s.Files)
 }
 
-// statOf tells that the configuration files of a called module have been touched, even if their content is the same. The bare tool leaves
-// no other trace when it downloads an archive again. The package's other modules do not count, since it may have hundreds.
+// statOf returns a digest of the names, sizes and times of the configuration files in the directory that a record calls. It changes when
+// they are touched, even if their content is the same. Plain Terraform leaves no other trace when it downloads an archive again. The
+// package's other modules are not covered, since it may have hundreds.
 func (d *directory) statOf(record config.ModuleEntry) string {
 	dir, stats := fsutil.Absolute(d.root, record.Dir), map[string]string{}
 	names := d.configurationIn(dir)
@@ -45,8 +47,9 @@ func (d *directory) configurationIn(dir string) (names []string) {
 	return names
 }
 
-// statOfPackage is statOf as earlier releases have stored it, until the next init. Without it, their copies would look touched, and a plan
-// would have to restore missing data files, even offline or in a read-only image.
+// statOfPackage returns the digest that earlier releases have stored in place of statOf, which covers the configuration files of the whole
+// package. Such a stamp stays until the next init. Without this function its copy would look touched, and a plan would have to restore
+// missing data files, even offline or in a read-only image.
 func (d *directory) statOfPackage(record config.ModuleEntry, files inplace.Files) string {
 	stats := map[string]string{}
 	for name := range files {
@@ -58,8 +61,9 @@ func (d *directory) statOfPackage(record config.ModuleEntry, files inplace.Files
 	return digest.Of(stats, slices.DeleteFunc(names, func(name string) bool { return !d.isConfiguration(name) }))
 }
 
-// loadsLockedFiles reports whether a call and its local modules have the configuration of their package. Hashing those files costs far
-// less than parsing them, and notices an edit that restores the modification time.
+// loadsLockedFiles reports whether the module of a call, and the local modules that it calls, have exactly the configuration files of their
+// package, with the same content. Hashing those files costs far less than parsing them, and notices an edit that restores the modification
+// time.
 func (d *directory) loadsLockedFiles(key string) bool {
 	top, files := fsutil.RealPath(d.packageDir(key)), d.stamps[key].Files
 	loaded, parents := inplace.Files{}, map[string]bool{}

@@ -22,15 +22,16 @@ type Watch struct {
 	unverified map[string]unlockedCall // by key
 	calls      []records.Call
 	isOutdated bool
-	unrecorded error // of a call whose version the next lock has yet to decide
+	unrecorded error // the error of a call whose version the lock target has yet to decide
 }
 
-// Watch returns a Watch for a value of TF_DATA_DIR.
+// Watch returns a Watch for the copies in dataDir, which is the value of TF_DATA_DIR.
 func (l *Locked) Watch(dataDir string) *Watch {
 	return &Watch{locked: l, dir: openDirectory(l, dataDir), unverified: map[string]unlockedCall{}}
 }
 
-// Installed is a config.Options.Install that returns what modules.json has.
+// Installed is a config.Options.Install that returns the record which modules.json has for a call. It first checks the call, unless that is
+// inside a module that is left to Terraform.
 func (w *Watch) Installed(call config.Call) (config.ModuleEntry, bool) {
 	if !w.isLeft(call.Key) {
 		w.check(call)
@@ -39,10 +40,14 @@ func (w *Watch) Installed(call config.Call) (config.ModuleEntry, bool) {
 	return record, found
 }
 
+// isLeft reports whether a call is nested below one that is left to Terraform. It is false for that call itself.
 func (w *Watch) isLeft(key string) bool {
 	return slices.ContainsFunc(w.left, func(left string) bool { return strings.HasPrefix(key, left+".") })
 }
 
+// check compares a call's copy or link with what is locked, and notes the result. The directory is outdated if they differ, or if selecting
+// the package gives an error or a warning. A call that is not locked, or whose root targets disagree, is left to Terraform instead. check
+// also notes each unlocked call, and each copy that Terraform has downloaded, for Verify.
 func (w *Watch) check(call config.Call) {
 	if record, target := w.dir.linkOf(call); target != "" {
 		w.isOutdated = w.isOutdated || w.dir.old[call.Key] != record || w.dir.linkTarget(call.Key) != target
@@ -76,19 +81,22 @@ func (w *Watch) check(call config.Call) {
 	}
 }
 
-// IsOutdated reports whether the directory needs Refresh, given the records of the configuration that was read.
+// IsOutdated reports whether the directory needs Refresh: check has found a difference, or modules.json lacks one of records with its
+// present source, as for a new local call. records are those of the configuration that was read.
 func (w *Watch) IsOutdated(records []config.ModuleEntry) bool {
-	if w.locked.ComparesText { // it has recorded local calls as written, and asks for init if one is new
+	if w.locked.ComparesText { // such a release records local calls as written, and asks for init if one is new
 		return w.isOutdated
 	}
 	isNewCall := func(r config.ModuleEntry) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
 	return w.isOutdated || slices.ContainsFunc(w.dir.asToolRecords(records), isNewCall)
 }
 
-// Calls is Result.Calls for the configuration that was read.
+// Calls returns the remote calls that were checked while the configuration was read.
 func (w *Watch) Calls() []records.Call { return w.calls }
 
-// Verify warns of the modules that a command would run although the lock does not vouch for them, or refuses them.
+// Verify returns a warning about the unverified modules that a command would run: those that are not locked, or that Terraform has
+// downloaded. Under --locked, it returns ErrUnverified instead, and also fails for a call whose version is undecided. It ignores the calls
+// of tests unless the command is `test`. For a saved plan, it considers only downloaded copies.
 func (w *Watch) Verify(c Command) (Result, error) {
 	var calls []unlockedCall
 	for _, key := range slices.Sorted(maps.Keys(w.unverified)) {
