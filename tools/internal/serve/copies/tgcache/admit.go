@@ -12,14 +12,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-// ErrNotInLastResult stops a command under Command.NeedsMirror.
+// ErrNotInLastResult fails a command under Command.NeedsMirror.
 var ErrNotInLastResult = errors.New("the last result of Bazel lacks the source, so Terragrunt would download it unverified")
 
 func notInLastResult() error {
 	return fmt.Errorf("%w.\nResolve any merge conflicts in your own files, then run: %s", ErrNotInLastResult, hub.LockCommand())
 }
 
-// admit returns why Terragrunt must not start, or else the value for Cache.stored. It comes before any copy changes.
+// admit returns why Terragrunt must not start, before any copy changes. Under --locked, it refuses --source, and generated units that
+// differ from their locked templates. It then joins the errors of admitUnit for all units. Its first result is the value for Cache.stored.
 func (c Cache) admit(command Command, units map[string]terragrunt.Unit) (_ map[string]storedSources, err error) {
 	isStrict := c.OnlyLocked && command.Use.RunsModules()
 	if isStrict && mayBeRemote(terragrunt.Unit{Source: terragrunt.Value{Text: command.Source}}) {
@@ -47,6 +48,9 @@ func (c Cache) admit(command Command, units map[string]terragrunt.Unit) (_ map[s
 	return c.stored, errors.Join(stops...)
 }
 
+// admitUnit returns why one unit keeps Terragrunt from starting. The reasons are a download that NeedsMirror forbids, a locked commit that
+// cannot be served, a source that is not locked under --locked, and a saved plan that was made with another source. A command that loads no
+// modules can fail only for the first reason. If it is uncertain whether the unit runs, as under --all, most of these are left to Check.
 func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) error {
 	if command.NeedsMirror && c.downloadsLackingSource(command, dir, unit) {
 		return notInLastResult()
@@ -83,7 +87,8 @@ func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) erro
 	return wanted.checkPlan()
 }
 
-// downloadsLackingSource reports whether Terragrunt would download a source that could be locked, but that the mirror lacks.
+// downloadsLackingSource reports whether Terragrunt would download a unit's source that could be locked, but that the mirror lacks. It is
+// false if the copy already has that source, or if the command does not need the source of this unit.
 func (c Cache) downloadsLackingSource(command Command, dir string, unit terragrunt.Unit) bool {
 	s, err := c.sourceOf(unit)
 	if isLockable := s.urlHash != "" && mayBeRemote(unit); err == nil || !isLockable {
@@ -95,7 +100,9 @@ func (c Cache) downloadsLackingSource(command Command, dir string, unit terragru
 	return (command.Runs(dir) || !unit.HasRemoteState) && c.mayUseSource(command, dir)
 }
 
-// admitStale stops a download that would replace the files of a saved plan, or that --locked forbids. A stale shell can fill no copy.
+// admitStale is admitUnit in a shell whose mirror is outdated, and which therefore can fill no copy. It returns an error if Terragrunt
+// would download the source of a unit that runs, and either --locked is set or the copy has a locked package, which a saved plan may need.
+// The error is ErrStateAtRisk if the copy has a local state, and otherwise c.Stale.
 func (c Cache) admitStale(command Command, dir string, unit terragrunt.Unit, s source) error {
 	wanted, isKnown := c.wantedCopy(command, dir, unit, s)
 	if !isKnown || command.Source != "" || !command.Runs(dir) || wanted.hasVersion() {
@@ -107,13 +114,14 @@ func (c Cache) admitStale(command Command, dir string, unit terragrunt.Unit, s s
 	return nil
 }
 
-// mayBeRemote is false for a source in Terragrunt's store, which needs no download. Check judges it.
+// mayBeRemote reports whether a unit's source is remote, or cannot be evaluated. It is false for a source in Terragrunt's store, which
+// needs no download, and which Check judges.
 func mayBeRemote(unit terragrunt.Unit) bool {
 	source, _, _ := unit.RemoteSource()
 	return source != "" && !unit.IsStored() || unit.Source.Unknown.IsSet()
 }
 
-// Refuse returns the error for a source that is not locked, under --locked.
+// Refuse returns reason, followed by the note that --locked refuses such a source, and how to run it unverified.
 func Refuse(reason error) error {
 	return fmt.Errorf("%w\nwith_mirror --locked refuses it. If the source cannot be locked, pass --locked=false to run it unverified",
 		reason)

@@ -7,7 +7,8 @@ import (
 	"rules_tf_mirror/tools/internal/serve/inuse"
 )
 
-// Guard stands for the remote source in the copy at top, if it has one. top may be empty.
+// Guard returns the guard with which an apply keeps other commands from refilling the copy at top. It returns the zero value if top is
+// empty, or the copy has no remote source.
 func Guard(top string) inuse.Guard {
 	if top == "" || !isDownload(top) {
 		return inuse.Guard{}
@@ -15,12 +16,13 @@ func Guard(top string) inuse.Guard {
 	return inuse.Guard{Dir: top, Turn: filepath.Dir(top)}
 }
 
-// copyAt returns a copy whose unit and source are unknown.
+// copyAt returns the copy at top without its unit and its locked source. That suffices to find its stamp and the other files beside it.
 func copyAt(top string) unitCopy {
 	return unitCopy{top: top, source: source{urlHash: filepath.Base(top)}}
 }
 
-// checkDownload returns inuse.ErrApplying if Terragrunt may download over the files of a running apply, unless they are refilled first.
+// checkDownload returns inuse.ErrApplying if an apply is running in the copy, and the copy would have to change: it has another version of
+// the source, or the command forces a download. It returns nil under --source.
 func (c unitCopy) checkDownload(command Command) error {
 	if command.Source != "" || c.hasVersion() && !command.Downloads { // --source usually has a copy of its own
 		return nil

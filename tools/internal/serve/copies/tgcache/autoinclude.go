@@ -10,13 +10,16 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// MergesAutoinclude reports whether Terragrunt reads terragrunt.autoinclude.hcl. If not, it would download the unit's own revision over
-// the filled one, and run the files of both. Some builds name no version, so it renders a sample. A real unit could run commands.
+// MergesAutoinclude reports whether this Terragrunt, with the command's experiments, reads terragrunt.autoinclude.hcl. If not, it would
+// download the unit's own revision over the filled one, and run the files of both. Some builds name no version, so MergesAutoinclude has
+// Terragrunt render a sample unit. A real unit could run commands.
 func (c Command) MergesAutoinclude(ctx context.Context, terragrunt string, environ process.Env) bool {
 	isMerged, _ := c.renderAutoinclude(ctx, terragrunt, environ) // a release without that command merges nothing
 	return isMerged
 }
 
+// renderAutoinclude runs `terragrunt render` on an empty temporary unit with a terragrunt.autoinclude.hcl, and reports whether the output
+// has that file's input. It passes on only the variables of Terragrunt that select experiments, Terraform or the release.
 func (c Command) renderAutoinclude(ctx context.Context, terragrunt string, environ process.Env) (isMerged bool, err error) {
 	dir, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {

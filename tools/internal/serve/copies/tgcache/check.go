@@ -18,11 +18,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// ErrRefilled stops a command after a refill, because Terragrunt or a hook may have prepared the copy differently with the locked files.
+// ErrRefilled fails a command after a refill, because Terragrunt or a hook may have prepared the copy differently with the locked files.
 var ErrRefilled = errors.New("the unit's copy differed from the locked source, and has been restored from the mirror")
 
-// Check returns nil if the tool may run in the copy at top, which Terragrunt has prepared for the unit in dir. See ErrNotLocked.
-// dir is empty if the unit is unknown. use is that of the user's command.
+// Check returns nil if Terraform may run in the copy at top, which Terragrunt has prepared for the unit in dir. dir is empty if the unit is
+// unknown, and use is that of the user's command.
+//
+// Check first ends any hold of the former copy. If the copy differs from the locked source, it refills it, and may return ErrRefilled. It
+// returns ErrNotLocked for a source that is not locked, which fails the command only under --locked. If that source is going to run, Check
+// notes it as a trial.
 func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error {
 	used := copyAt(top)
 	used.cache = c
@@ -36,6 +40,9 @@ func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error 
 	return err
 }
 
+// checkUsed is Check without the hold and the trial. It accepts a copy of the checkout's own files. In an outdated shell, or without a
+// unit, it only returns ErrNotLocked for a download that no stamp or unit explains. Otherwise it checks the unit's generated directory
+// against its template, and then calls check.
 func (c Cache) checkUsed(ctx context.Context, dir string, used unitCopy, use tfcli.Use) error {
 	top := used.top
 	var unit terragrunt.Unit
@@ -67,6 +74,9 @@ func (c Cache) checkUsed(ctx context.Context, dir string, used unitCopy, use tfc
 	return unlocked
 }
 
+// check compares the copy at top with the unit's locked source, unless the source is local. It returns ErrNotLocked if Terragrunt has used
+// another source than the unit specifies. For a passive command, it checks no more. Otherwise it checks the saved plan that is applied,
+// verifies the files unless the stamp is current, and restores the files that the plan has rewritten.
 func (c Cache) check(ctx context.Context, unit terragrunt.Unit, dir, top string, use tfcli.Use) error {
 	if _, _, isRemote := unit.RemoteSource(); !isRemote && !isDownload(top) {
 		return nil
@@ -106,12 +116,17 @@ func (c Cache) check(ctx context.Context, unit terragrunt.Unit, dir, top string,
 	return found.putBack()
 }
 
-// isDownload reports whether a copy has a remote source. The version of a local one is a longer hash.
+// isDownload reports whether the version file of the copy at top is that of a remote source. That of a local source has a longer hash. It
+// is true whether Terragrunt or Fill has written the copy.
 func isDownload(top string) bool {
 	return len(fsutil.Load(filepath.Join(top, versionFile))) == len(locate.Hash(""))
 }
 
-// verify is for a copy that the shim has not filled.
+// verify compares a copy that no stamp vouches for, such as Terragrunt's own download, with the locked package in fresh. If nothing
+// differs, it stamps the copy. Otherwise it refills the copy, and returns the result of judgeRefill.
+//
+// It leaves the copy alone and returns an error if a refill could undo the work of an init-from-module hook, or edits on which a saved plan
+// may depend.
 func (c unitCopy) verify(old unitStamp, fresh string, unit terragrunt.Unit) error {
 	pkg := inplace.Unpacked(fresh)
 	c, unprepared := c.asPrepared(old, fresh, filepath.Dir(unit.File))

@@ -74,7 +74,9 @@ var (
 	idleCommands = []string{"catalog", "dag", "fd", "find", "hcl", "hclfmt", "help", "list", "ls", "scaffold", "version"}
 )
 
-// ParseCommand reads Terragrunt's arguments and variables. It reports whether the command uses the source of any unit.
+// ParseCommand reads Terragrunt's arguments, and its TG_* and TERRAGRUNT_* variables, for a command that is started in dir. usesSources is
+// false if the command needs no unit's source, such as help, find or `stack generate`, and if --config names a file that is not a unit
+// file. The fields that describe the copies are then not set.
 func ParseCommand(args []string, dir string, getenv func(string) string) (c Command, usesSources bool) {
 	split := splitArguments(args)
 	line, _ := tfcli.Parse(split.ofTool, getenv) // the tool reports an invalid TF_CLI_ARGS
@@ -154,10 +156,11 @@ func ParseCommand(args []string, dir string, getenv func(string) string) (c Comm
 	return c, true
 }
 
-// Generates reports whether Terragrunt generates the stacks below the working directory.
+// Generates reports whether Terragrunt generates the stacks below the working directory as part of this command.
 func (c Command) Generates() bool { return c.generate != nil }
 
-// Runs reports whether the command is certain to run in a directory, if that has a unit.
+// Runs reports whether the command is certain to run the unit in dir, if there is one. Without --all, that is only the working directory.
+// With it, that is each directory at or below it that the filters, if any, are certain to select.
 func (c Command) Runs(dir string) bool {
 	top, dir := fsutil.RealPath(c.WorkingDir), fsutil.RealPath(dir)
 	if !c.IsForAll {
@@ -166,12 +169,14 @@ func (c Command) Runs(dir string) bool {
 	return fsutil.IsWithin(top, dir) && (!c.IsFiltered || c.selects(filepath.Join(c.WorkingDir, fsutil.Relative(top, dir))))
 }
 
-// mayRun is false for a dependency outside the units of the command.
+// mayRun reports whether the command may run the unit in dir. Unlike Runs, it ignores the filters. It is false for a dependency outside the
+// command's directory.
 func (c Command) mayRun(dir string) bool {
 	return c.IsForAll && fsutil.IsWithin(c.WorkingDir, dir) || c.Runs(dir)
 }
 
-// remaps reports whether --source-map changes a source. It replaces the URL and the query, and keeps the subdirectory.
+// remaps reports whether --source-map changes a source. It is false if the matching entry maps the source to the same URL and query.
+// Terragrunt replaces those two parts, and keeps the subdirectory.
 func (c Command) remaps(source string) bool {
 	address, _, _ := strings.Cut(source, "?")
 	for entry := range strings.SplitSeq(c.sourceMap, ",") {
@@ -195,6 +200,8 @@ type arguments struct {
 
 func (a arguments) has(command string) bool { return slices.Contains(a.commands, command) }
 
+// splitArguments sorts Terragrunt's arguments into its own commands, its flags, and the arguments for Terraform. It cannot tell
+// Terragrunt's flags without a value from Terraform's, so those count as both. Everything after -- is for Terraform.
 func splitArguments(args []string) arguments {
 	a := arguments{flags: map[string]string{}, values: map[string][]string{}}
 	hasToolCommand := false

@@ -32,8 +32,9 @@ const (
 	initMarker   = ".terragrunt-init-required"
 )
 
-// IsUnitsWorkingDir reports whether a directory of a copy is the one in which Terragrunt runs the unit. A hook may run the tool in another.
-// Terragrunt writes a manifest there, and in the directories below. A refill replaces those with the marker.
+// IsUnitsWorkingDir reports whether dir is the directory of a copy in which Terragrunt runs the unit. A hook may run Terraform in another.
+// It recognizes that directory by the topmost manifest, which Terragrunt writes there and in the directories below, or by the marker that a
+// refill leaves in their place.
 func IsUnitsWorkingDir(dir string) bool {
 	hasTopManifest := fsutil.Exists(filepath.Join(dir, manifestFile)) && !fsutil.Exists(filepath.Join(dir, "..", manifestFile))
 	return hasTopManifest || fsutil.Exists(filepath.Join(dir, initMarker))
@@ -51,6 +52,8 @@ type unitStamp struct {
 	Form        form          `json:"form,omitempty"`
 }
 
+// isOf reports whether the stamp has the content hash and the subdirectory of the package p. An early stamp has no subdirectory, and
+// matches any.
 func (s unitStamp) isOf(p fact.ModulePackage) bool {
 	return s.Content == p.Content && (s.Subdir == nil || *s.Subdir == p.Subdir)
 }
@@ -73,6 +76,8 @@ type unitCopy struct {
 	isPrepared bool // for the command that is about to start, so Terragrunt will not put the unit's files there again
 }
 
+// copyOf returns the copy at top for the unit in dir, whose locked source is s. It lists the files that the unit adds, but does not read
+// the copy.
 func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
 	return unitCopy{cache: c, unit: c.show(dir), top: top, source: s, own: ownNamesOf(dir, unit, s.subdir), isMutable: unit.MayBeMutable}
 }
@@ -84,13 +89,15 @@ func (c unitCopy) log(decision string, attributes ...any) {
 
 func (c unitCopy) path(names ...string) string { return filepath.Join(c.top, path.Join(names...)) }
 
-// beside returns the path for a file of ours. Inside the copy, fileset() and archive_file would see it.
+// beside returns the path of the file .tfmirror-NAME in the directory above the copy. Inside the copy, fileset() and archive_file would see
+// our files.
 func (c unitCopy) beside(name string) string {
 	return filepath.Join(filepath.Dir(c.top), ".tfmirror-"+name)
 }
 
 func (c unitCopy) stampFile() string { return c.beside(c.source.urlHash + ".json") }
 
+// readStamp returns the copy's stamp, or the zero value if it is missing or damaged.
 func (c unitCopy) readStamp() (s unitStamp) {
 	if !fsutil.LoadJSON(c.stampFile(), &s) {
 		return unitStamp{}
@@ -98,30 +105,37 @@ func (c unitCopy) readStamp() (s unitStamp) {
 	return s
 }
 
+// hasVersion reports whether the copy's version file has the hash of the query that the unit's source has now, so that Terragrunt sees no
+// need to download.
 func (c unitCopy) hasVersion() bool {
 	return slices.Contains(c.source.queryHashes, fsutil.Load(c.path(versionFile)))
 }
 
-// isKept reports whether Terragrunt would run in the copy without a download, and no refill was killed there.
+// isKept reports whether Terragrunt would run in the copy without a download: it has configuration and the unit's version, and no refill
+// was killed there.
 func (c unitCopy) isKept() bool {
 	entries, _ := os.ReadDir(c.path(c.source.subdir))
 	hasCode := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return filekind.IsConfiguration(e.Name(), c.cache.Tool) })
 	return hasCode && c.hasVersion() && !c.wasKilled(c.readStamp())
 }
 
+// wasKilled reports whether the stamp s was left by a refill that has not finished: its file exists, but vouches for no content.
 func (c unitCopy) wasKilled(s unitStamp) bool { return s.Content == "" && fsutil.Exists(c.stampFile()) }
 
-// isCurrent compares no files, since hooks and init edit them.
+// isCurrent reports whether the stamp s still vouches for the copy, and fits the locked package and the unit. It compares no files, since
+// hooks and init edit them.
 func (c unitCopy) isCurrent(s unitStamp) bool { return c.isVouchedBy(s) && c.fits(s) }
 
-// isVouchedBy reports whether Terragrunt has downloaded nothing since a stamp was written.
+// isVouchedBy reports whether Terragrunt has downloaded nothing into the copy since the stamp s was written. It compares the time of the
+// version file, which each download rewrites. So it is also false for a copy that has lost its times.
 func (c unitCopy) isVouchedBy(s unitStamp) bool {
 	info, err := os.Stat(c.path(versionFile))
 	return err == nil && info.ModTime().Unix() == s.VersionTime
 }
 
-// fits reports whether a stamp is for the locked package, and Terragrunt itself will follow all changes of the unit. It does not
-// restore a file that the unit has stopped replacing, or delete one that is no longer generated.
+// fits reports whether a copy with the stamp s needs no refill: the stamp has the locked package and the wanted form, the version file is
+// the unit's, and Terragrunt itself will follow all changes of the unit's own files. Terragrunt does not restore a file of the package that
+// the unit has stopped replacing, or delete one that is no longer generated.
 func (c unitCopy) fits(s unitStamp) bool {
 	if !s.isOf(c.source.pkg.Package) || s.Source != c.source.String() || cmp.Or(s.Form, plain) != cmp.Or(c.form, plain) {
 		return false
@@ -139,12 +153,15 @@ func (c unitCopy) fits(s unitStamp) bool {
 	return c.hasVersion()
 }
 
-// isCopied reports whether a manifest lists a file, so that Terragrunt's next run deletes it. A zero byte ends each path there.
+// isCopied reports whether Terragrunt's manifest lists a file as copied from the unit, so that its next run deletes that file. A zero byte
+// ends each path in a manifest.
 func (c unitCopy) isCopied(name string) bool {
 	return strings.Contains(fsutil.Load(c.path(path.Dir(name), manifestFile)), c.path(name)+"\x00")
 }
 
-// unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
+// unlessCurrent calls mend unless the copy is current. mend gets the last stamp, and the locked package unpacked in the copy's form, and
+// runs while other commands are kept out. Before it, unlessCurrent ends any trial of another ref. For a current copy, it only restores the
+// modes of scripts, and adds the unit's new files to the stamp.
 func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old unitStamp, fresh string) error) error {
 	if s := c.readStamp(); c.isCurrent(s) && s.Form == c.form && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
 		c.log("the copy is current", "source", c.source)
@@ -183,7 +200,9 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old u
 	return mend(c, old, fresh)
 }
 
-// refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
+// refill replaces the package in the copy with the one in fresh, and stamps the copy. States and the unit's own files stay, and edited
+// files are set aside with a note. It returns inuse.ErrApplying if an apply is running, unless only missing files would be restored. The
+// version file is never missing meanwhile, since a download can delete a local state.
 func (c unitCopy) refill(old unitStamp, fresh string) error {
 	c.log("filling the copy", "had", old.Source, "gets", c.source, "form", c.form)
 	files, pkg := c.rules(fresh, old.Own), inplace.Unpacked(fresh)
@@ -214,6 +233,7 @@ func (c unitCopy) refill(old unitStamp, fresh string) error {
 	return c.vouchFor(pkg, nil)
 }
 
+// withCure adds to a permission error the advice to make the copy writable. It returns any other error unchanged.
 func (c unitCopy) withCure(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w.\nMake the directories in %s writable, and run the command again", err, c.top)
@@ -221,7 +241,9 @@ func (c unitCopy) withCure(err error) error {
 	return err
 }
 
-// prepare does what must hold even if the replacement is killed.
+// prepare takes the steps before a refill that must hold even if the refill is killed. It voids the stamp, and asks Terragrunt for a new
+// init. Unless Terragrunt has already prepared the copy for this command, it also deletes the manifests, and the files that they list and
+// the unit no longer has.
 func (c unitCopy) prepare(old unitStamp) error {
 	old.Content = ""
 	if err := fsutil.SavePublicJSON(c.stampFile(), old); err != nil {
@@ -242,7 +264,9 @@ func (c unitCopy) prepare(old unitStamp) error {
 	return fsutil.Write(c.path(c.source.subdir, initMarker), nil, 0o644) // the package may have another provider or backend
 }
 
-// vouchFor tells Terragrunt and later commands that the copy has the locked package.
+// vouchFor tells Terragrunt and later commands that the copy has the locked package pkg. It turns the package's hard links into independent
+// files, writes the version file with a time in the past, and saves a stamp with that time. If a hook may have added configuration, the
+// stamp gets no time, so that it never counts as current. formerOwn are the unit's files from the last stamp.
 func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
 	if err := (inplace.Copy{Dir: c.top, IsOwn: c.isState}).Detach(pkg.Files); err != nil { // Terragrunt's download links them from its store
 		return err
@@ -269,13 +293,15 @@ func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
 	return c.saveStamp(s)
 }
 
-// restoreExecutable is for a copy that has lost its modes, as the artifact of a CI job does. Terragrunt itself would accept that copy.
+// restoreExecutable makes the scripts that the stamp lists executable again, in a copy that has lost its modes, as the artifact of a CI job
+// does. A failure only causes a warning, because Terragrunt itself would accept that copy.
 func (c unitCopy) restoreExecutable(s unitStamp) {
 	if err := (inplace.Copy{Dir: c.top, IsOwn: c.own.has}).RestoreExecutable(s.Executable); err != nil {
 		c.cache.say(printer.Warning, "%s: cannot make the scripts of its source executable again: %v", c.unit, err)
 	}
 }
 
+// saveStamp writes the stamp s with the copy's form, after adding the unit's present files to s.Own.
 func (c unitCopy) saveStamp(s unitStamp) error {
 	s.Own, s.Form = c.own.addedTo(s.Own), c.form
 	return fsutil.SavePublicJSON(c.stampFile(), s)

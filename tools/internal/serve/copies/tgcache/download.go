@@ -17,7 +17,9 @@ import (
 // Terragrunt downloads a Git source in one of two ways. Before 1.1 it clones. From then on, it links read-only files from its
 // content-addressable store (CAS), which also has the listing of each commit, and adds a .git that names no commit.
 
-// readDownload returns the files that Terragrunt has downloaded into the copy, or nil if they are unknown.
+// readDownload returns the files of the commit that Terragrunt has downloaded into the copy, and whether each is unchanged. It asks the
+// clone, and compares with Terragrunt's store. It returns nil if the source is not from Git, the copy has no .git, or neither knows the
+// files.
 func (c unitCopy) readDownload(ctx context.Context) inplace.Clone {
 	if !c.isFromGit() || !fsutil.Exists(c.path(".git")) {
 		return nil
@@ -35,8 +37,9 @@ func (c unitCopy) readDownload(ctx context.Context) inplace.Clone {
 	return clone
 }
 
-// matchListings compares the copy with the commits in Terragrunt's store. A file is unchanged if any commit has it, because a second
-// download removes nothing. It is edited or deleted if a commit with the most equal names and contents has it otherwise.
+// matchListings compares the copy with the listings of the commits in Terragrunt's store, and returns nil if none resembles it. A file is
+// unchanged if any commit has it with that content, because a second download removes nothing. It is edited or deleted if it differs from
+// the commit that has the most equal names and contents.
 func (c unitCopy) matchListings(ctx context.Context) inplace.Clone {
 	cache, err := os.UserCacheDir()
 	trees := filepath.Join(cache, "terragrunt", "cas", "store", "trees")
@@ -82,8 +85,9 @@ func (c unitCopy) matchListings(ctx context.Context) inplace.Clone {
 	return files
 }
 
-// downloadedNames returns the files of some commits that match the copy equally well. If only some commits have a file, then either a hook
-// or the branch has deleted it. The server tells which commit Terragrunt has got.
+// downloadedNames returns the names of the files that Terragrunt has downloaded, given the commits that match the copy equally well. That
+// is every name in any of them. If only some commits have a file, then either a hook or the branch has deleted it. downloadedNames then
+// asks the server for the branch's latest commit, and returns only the names of that commit if it is among them.
 func (c unitCopy) downloadedNames(ctx context.Context, commits map[string][]string) []string {
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(commits))...))))
 	lacksAny := func(names []string) bool { return len(names) < len(all) }
@@ -107,7 +111,7 @@ func readListing(file string) map[string]string {
 	return listing
 }
 
-// blobID returns Git's name for the content of a file or the target of a link.
+// blobID returns the SHA-1 that Git gives the content of a file, or the target of a symbolic link.
 func blobID(file string) string {
 	content, err := os.Readlink(file)
 	if err != nil {
@@ -116,18 +120,20 @@ func blobID(file string) string {
 	return fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
 }
 
-// isFromStore recognizes a linked file by its mode, which the .git of such a download has too. A CI cache may restore a copy without
-// the store.
+// isFromStore reports whether Terragrunt has linked a file from its store: both that file and .git/HEAD are read-only. It does not look
+// into the store, because a CI cache may restore a copy without it.
 func (c unitCopy) isFromStore(name string) bool {
 	return c.isReadOnly(".git/HEAD") && c.isReadOnly(name)
 }
 
+// isReadOnly reports whether everyone can read a file of the copy, and no one can write it.
 func (c unitCopy) isReadOnly(name string) bool {
 	info, err := os.Stat(c.path(name))
 	return err == nil && info.Mode().Perm()&0o666 == 0o444 // a generated key is not readable for all
 }
 
-// isAsCloned reports whether a file is unchanged, or absent as in the commit.
+// isAsCloned reports whether a file is as Terragrunt has downloaded it: unchanged, or absent from both the commit and the copy. It is false
+// if the download is unknown.
 func (c unitCopy) isAsCloned(name string) bool {
 	if isUnchanged, isCommitted := c.clone[name]; isCommitted {
 		return isUnchanged

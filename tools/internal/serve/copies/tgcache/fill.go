@@ -26,11 +26,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// ErrStateAtRisk stops Terragrunt before it downloads over a copy that cannot be filled.
+// ErrStateAtRisk keeps Terragrunt from downloading over a copy that cannot be filled, and has a local state.
 var ErrStateAtRisk = errors.New("downloading the changed source could delete a local state")
 
-// Fill gives the units of a command and their dependencies their locked sources. It is silent about a source that is not locked, since
-// a filter may leave its unit out. Check reports that unit if it runs.
+// Fill gives the units of a command, and their dependencies, their locked sources, in parallel, before Terragrunt starts. If admit refuses
+// the command, it changes no copy. It does not warn of a source that is not locked, since a filter may leave its unit out. Check reports
+// that unit if it runs.
 func (c Cache) Fill(ctx context.Context, command Command) (err error) {
 	units := c.unitsOf(command, func(u terragrunt.Unit) []terragrunt.Value { return u.Dependencies })
 	if c.stored, err = c.admit(command, units); err != nil {
@@ -50,7 +51,8 @@ func (c Cache) Fill(ctx context.Context, command Command) (err error) {
 	return group.Wait()
 }
 
-// dueSources returns the packages of the copies that Fill has to fill for the first time, or after an upgrade.
+// dueSources returns the packages of the copies that Fill is going to fill for the first time, or after an upgrade, so that they can be
+// fetched together. It omits the copies that are left to Terragrunt.
 func (c Cache) dueSources(command Command, units map[string]terragrunt.Unit) (due []stage.RemoteModule) {
 	for _, dir := range slices.Sorted(maps.Keys(units)) {
 		s, unlocked := c.sourceOf(units[dir])
@@ -65,7 +67,8 @@ func (c Cache) dueSources(command Command, units map[string]terragrunt.Unit) (du
 	return due
 }
 
-// wantedCopy returns the copy in which a command would run a unit.
+// wantedCopy returns the copy in which the command would run the unit in dir, with the saved plan that it would apply there. The copy need
+// not exist. isKnown is false if the source or the download directory cannot be evaluated, or the source is not one that could be locked.
 func (c Cache) wantedCopy(command Command, dir string, unit terragrunt.Unit, s source) (_ unitCopy, isKnown bool) {
 	if isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown.IsSet(); s.urlHash == "" || isPlaceUnknown {
 		return unitCopy{}, false
@@ -76,6 +79,12 @@ func (c Cache) wantedCopy(command Command, dir string, unit terragrunt.Unit, s s
 	return wanted, true
 }
 
+// fillUnit fills the copy of one unit, unless it is current. unlocked says why its source is not locked, if it is not. The copy is left to
+// Terragrunt if the command forces a download, if the unit may have an init-from-module hook, or if isLeftAlone says so. If the mirror
+// cannot serve the source, leaveUnfilled decides.
+//
+// A failure to fill is an error for the unit that the user runs alone. Under --all it is a warning, and so it is for a dependency without
+// --locked.
 func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit, wanted unitCopy, unlocked error) error {
 	isUsersInit := command.Name == "init" && command.mayRun(dir)
 	if err := wanted.checkDownload(command); err != nil {
@@ -122,12 +131,14 @@ func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit t
 	return wanted.leaveUnfilled(err)
 }
 
-// isLeftAlone is true if Terragrunt may want another ref in the same copy, or if the command can do with the copy as it is.
+// isLeftAlone reports whether Fill must not touch the copy: Terragrunt may want another source there than the unit specifies, or the
+// command is passive and the copy needs no download.
 func (c unitCopy) isLeftAlone(command Command, dir string, unit terragrunt.Unit) bool {
 	return c.cache.replacesSource(command, dir, unit) || command.Use.IsPassive() && c.isKept()
 }
 
-// replacesSource reports whether --config, --source-map or an older Terragrunt gives a unit another source than its own.
+// replacesSource reports whether Terragrunt will use another source for a unit than the one that we read. That happens with --config, with
+// --source-map, and with a release that ignores the source in terragrunt.autoinclude.hcl.
 func (c Cache) replacesSource(command Command, dir string, unit terragrunt.Unit) bool {
 	if unit.IsSourceAutoincluded && c.MergesAutoinclude != nil && !c.MergesAutoinclude() {
 		return true
@@ -142,7 +153,9 @@ func (c Cache) replacesSource(command Command, dir string, unit terragrunt.Unit)
 	return command.remaps(unit.Source.Text)
 }
 
-// leaveUnfilled returns ErrStateAtRisk unless the copy can be left to Terragrunt. One that the lock has never covered always can.
+// leaveUnfilled decides about a copy that cannot be filled because of cause. It returns ErrStateAtRisk if Terragrunt would download over
+// the copy, and that has a local state of its own. Otherwise it returns nil, and the copy is left to Terragrunt. A copy that has never had
+// a locked source, and still has none, always passes.
 func (c unitCopy) leaveUnfilled(cause error) error {
 	c.log("the copy is not filled", "because", cause)
 	old := c.readStamp()
@@ -159,7 +172,9 @@ func (c unitCopy) leaveUnfilled(cause error) error {
 	return nil
 }
 
-// fill asks for no init in a copy that has only lost its times, as the artifact of a CI job does.
+// fill is the function with which Fill mends a copy. It first holds the former copy if that has a state. If the copy has only lost its
+// times, as the artifact of a CI job does, fill just stamps it again, so that no init is needed. Otherwise it refills the copy, unless that
+// would undo edits on which the applied plan may depend.
 func (c unitCopy) fill(old unitStamp, fresh string) error {
 	if err := c.hold(); err != nil {
 		return err
@@ -178,7 +193,9 @@ func (c unitCopy) fill(old unitStamp, fresh string) error {
 	return c.refill(old, fresh)
 }
 
-// unitsOf returns the units that a command may run and those that their dependencies lead to, by directory.
+// unitsOf returns, by directory, the units that a command may run, and those that dependenciesOf leads to from them. Those are the unit in
+// the working directory, or, under --all or if there is no such unit, the units below it that the filters may select. If one of their
+// dependencies cannot be evaluated, it ignores the filters.
 func (c Cache) unitsOf(command Command, dependenciesOf func(terragrunt.Unit) []terragrunt.Value) map[string]terragrunt.Unit {
 	evaluator := terragrunt.NewEvaluator(c.Checkout, nil)
 	if _, err := evaluator.Unit(command.WorkingDir); !command.IsForAll && !errors.Is(err, fs.ErrNotExist) {
@@ -197,7 +214,8 @@ func (c Cache) unitsOf(command Command, dependenciesOf func(terragrunt.Unit) []t
 	return units
 }
 
-// readUnits evaluates the units in some directories, and those that their dependencies lead to.
+// readUnits evaluates the units in dirs, and all that dependenciesOf leads to from them. It returns them by directory, and the graph of
+// their dependencies. A unit that is invalid or missing is no error.
 func (c Cache) readUnits(
 	evaluator *terragrunt.Evaluator, dirs []string, dependenciesOf func(terragrunt.Unit) []terragrunt.Value,
 ) (map[string]terragrunt.Unit, graph) {
@@ -227,13 +245,15 @@ func (c Cache) readUnits(
 	return units, g
 }
 
-// mayUseSource is false for a dependency that only sets the order. Terragrunt downloads no source for it.
+// mayUseSource reports whether the command may need the source of the unit in dir, because it may run that unit or read its outputs. It is
+// false for a dependency that only sets the order. Terragrunt downloads no source for that.
 func (c Cache) mayUseSource(command Command, dir string) bool {
 	_, isNeeded := c.unitsOf(command, func(u terragrunt.Unit) []terragrunt.Value { return u.OutputsFrom })[dir]
 	return isNeeded
 }
 
-// unitsAt returns the directories of the units that a dependency's path stands for: a unit's, or a stack's directory or file.
+// unitsAt returns the directories that the path of a dependency stands for: that directory itself, and, if it has a stack file or the path
+// names one, the units that the stack generates.
 func (c Cache) unitsAt(dir string) []string {
 	if filepath.Base(dir) == filekind.StackFile {
 		dir = filepath.Dir(dir)
@@ -252,8 +272,8 @@ func (c Cache) unitsAt(dir string) []string {
 	return dirs
 }
 
-// directoriesWith returns the directories at or below dir that have one of some files. It follows no links, such as those to Bazel's
-// outputs, and leaves out Terragrunt's copies.
+// directoriesWith returns the directories at or below dir that have one of the named files. It follows no symbolic links, such as those to
+// Bazel's outputs, and does not enter .git, .terraform or Terragrunt's copies.
 func directoriesWith(dir string, files ...string) (dirs []string) {
 	entries, _ := os.ReadDir(dir)
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == versionFile }) {

@@ -22,6 +22,7 @@ import (
 // A filter is a query of Terragrunt's. It selects the units that match all its terms.
 type filter []term
 
+// term is one of the parts of a filter that | separates.
 type term struct {
 	kind      termKind
 	isNegated bool
@@ -49,7 +50,8 @@ type options struct {
 	isSet  func(flags ...string) bool
 }
 
-// linesOf returns the entries in the file that the first of some flags names, or else in the standard one.
+// linesOf returns the lines of a file of filters, without comments and empty lines. The first of flags that is set names that file, and
+// otherwise file does. A missing file has no lines.
 func (o options) linesOf(file string, flags ...string) (lines []string) {
 	for _, flag := range slices.Backward(flags) {
 		if files := o.values(flag); len(files) > 0 {
@@ -64,7 +66,8 @@ func (o options) linesOf(file string, flags ...string) (lines []string) {
 	return lines
 }
 
-// queries returns the filters that the user has written as such.
+// queries returns the values of --filter, and, without --no-filters-file, the lines of the file of filters, which is .terragrunt-filters by
+// default.
 func (o options) queries() []string {
 	if o.isSet("no-filters-file") {
 		return o.values("filter")
@@ -72,7 +75,8 @@ func (o options) queries() []string {
 	return slices.Concat(o.values("filter"), o.linesOf(".terragrunt-filters", "filters-file"))
 }
 
-// filters also has those for which other flags stand.
+// filters returns the parsed queries, and a filter for each other flag or file that selects units, such as --queue-exclude-dir and
+// .terragrunt-excludes. A flag that cannot be evaluated here gives a filter that may match any unit.
 func (o options) filters() (filters []filter) {
 	filters = xslices.Map(o.queries(), parseFilter)
 	for _, line := range o.linesOf(".terragrunt-excludes", "queue-excludes-file", "excludes-file") {
@@ -100,6 +104,8 @@ func (o options) filters() (filters []filter) {
 // depth or a boundary.
 var termParts = lazyregexp.New(`(?s)^\s*(!?)\s*((?:\d+|\(.*?\))?\s*\.\.\.)?\s*\^?\s*(.*?)\s*(\.\.\.\s*(?:\d+|\(.*\))?)?\s*$`)
 
+// parseFilter splits a query at | into its terms, each with its negation and its operators for dependents and dependencies. It never fails,
+// because a term that it does not understand may match any unit.
 func parseFilter(query string) (f filter) {
 	for text := range strings.SplitSeq(query, "|") {
 		parts := termParts.FindStringSubmatch(text)
@@ -110,6 +116,8 @@ func parseFilter(query string) (f filter) {
 	return f
 }
 
+// parseOperand returns the term for an operand without its operators: inWorktree for a Git filter in brackets, byPath for a path or a text
+// in braces, and byName for a name or name=NAME. Any other attribute or syntax gives anyUnit.
 func parseOperand(text string) term {
 	kind := byName
 	switch key, value, hasKey := strings.Cut(text, "="); {
@@ -128,6 +136,8 @@ func parseOperand(text string) term {
 	return globTerm(kind, strings.TrimSpace(text))
 }
 
+// globTerm returns a term that matches paths or names with the wildcards *, ** and ?. A glob that is empty, or has brackets, braces or a
+// backslash, gives anyUnit.
 func globTerm(kind termKind, glob string) term {
 	if glob == "" || strings.ContainsAny(glob, `[]{}\`) {
 		return term{kind: anyUnit}
@@ -146,7 +156,8 @@ func globTerm(kind termKind, glob string) term {
 
 func (t term) followsGraph() bool { return t.addsDependencies || t.addsDependents }
 
-// texts returns what Terragrunt may compare with the glob, for the unit in dir. top is its working directory.
+// texts returns the texts that Terragrunt may compare with the term's glob, for the unit in dir: its name, or its absolute path with and
+// without symbolic links resolved, or its path relative to the working directory top.
 func (t term) texts(top, dir string) []string {
 	switch {
 	case t.kind == byName:
@@ -157,13 +168,15 @@ func (t term) texts(top, dir string) []string {
 	return []string{filepath.ToSlash(fsutil.Relative(top, dir))}
 }
 
-// excludes reports whether a term is certain to remove a unit.
+// excludes reports whether a term is certain to remove the unit in dir. The term must be a negated name or path that does not follow the
+// graph, and match in every release.
 func (t term) excludes(top, dir string) bool {
 	differs := func(text string) bool { return !t.certain.MatchString(text) }
 	return t.isNegated && t.certain != nil && !t.followsGraph() && !slices.ContainsFunc(t.texts(top, dir), differs)
 }
 
-// mayMatch leaves the graph to its caller. The name of a stack may stand for its units.
+// mayMatch reports whether a term may keep the unit in dir, in any release. A term that matches a stack above dir may stand for its units.
+// A Git filter matches no unit of the checkout. mayMatch ignores dependents and dependencies, which its caller adds.
 func (t term) mayMatch(top, dir string) bool {
 	switch {
 	case t.isNegated:
@@ -182,7 +195,8 @@ func (t term) mayMatch(top, dir string) bool {
 	return matches(dir)
 }
 
-// mustMatch reports whether a term is certain to keep a unit.
+// mustMatch reports whether a term is certain to keep the unit in dir. It is false for a term that follows the graph, or is neither a name
+// nor a path. A term that is not negated is never certain to keep the working directory top itself.
 func (t term) mustMatch(top, dir string) bool {
 	if t.certain == nil || t.followsGraph() {
 		return false
@@ -194,7 +208,8 @@ func (t term) mustMatch(top, dir string) bool {
 	return dir != top && !slices.ContainsFunc(t.texts(top, dir), func(text string) bool { return !t.certain.MatchString(text) })
 }
 
-// selects reports whether a command has filters that are certain to select the unit in dir.
+// selects reports whether the command's filters are certain to select the unit in dir: every negated filter is certain to keep it, and so
+// is at least one of the other filters, if there are any. It is false for a command without filters.
 func (c Command) selects(dir string) bool {
 	isSelected, hasSelection := false, false
 	for _, f := range c.filters {
@@ -208,10 +223,11 @@ func (c Command) selects(dir string) bool {
 	return isSelected || !hasSelection && len(c.filters) > 0
 }
 
-// isExclusion is true for a filter that only removes units from those that the others select.
+// isExclusion reports whether a filter is a single negated term, which only removes units from those that the other filters select.
 func (f filter) isExclusion() bool { return len(f) == 1 && f[0].isNegated }
 
-// mayBeSelected returns those of the units in dirs that a command's filters may select. It asks for the graph only if a filter follows it.
+// mayBeSelected returns dirs without the units that the command's filters are certain to leave out. It always keeps the working directory.
+// It calls readGraph only if a filter follows dependents or dependencies.
 func (c Command) mayBeSelected(dirs []string, readGraph func() graph) []string {
 	isSelected, hasSelection := map[string]bool{}, false
 	for _, f := range c.filters {
@@ -229,6 +245,9 @@ func (c Command) mayBeSelected(dirs []string, readGraph func() graph) []string {
 	})
 }
 
+// maySelect returns the units that one filter may select. If the filter begins with a negation, those are all of dirs. If any term follows
+// the graph, they are the units around such terms, whatever the other terms say. Otherwise they are those of dirs that every term may
+// match.
 func (f filter) maySelect(top string, dirs []string, readGraph func() graph) (selected []string) {
 	if f[0].isNegated { // Terragrunt 1.0 takes the whole filter for an exclusion, and 1.2 for a selection
 		return dirs
@@ -251,7 +270,8 @@ type graph map[string][]string
 
 const unknownUnit = ""
 
-// around returns the units that a term may match, with their dependents or dependencies at any depth.
+// around returns the units that a term may match, with their dependents or dependencies at any depth, as the term asks. A unit with an
+// unknown dependency counts as a dependent of every unit. If the dependencies lead to an unknown unit, around returns all units.
 func (g graph) around(t term, top string) (dirs []string) {
 	var targets []string
 	dependents := graph{}

@@ -30,6 +30,8 @@ const (
 
 func (f form) isFromStore() bool { return f == readOnly || f == mutable }
 
+// formFor returns plain for a source that does not come through Terragrunt's store. For one that does, it returns mutable if the unit may
+// ask for that, and otherwise readOnly.
 func (c unitCopy) formFor(isFromStore bool) form {
 	switch {
 	case !isFromStore:
@@ -40,7 +42,10 @@ func (c unitCopy) formFor(isFromStore bool) form {
 	return readOnly
 }
 
-// wantedForm is for Fill. Terragrunt downloads a revision once, so a copy keeps the way in which it has got that revision.
+// wantedForm returns the form that Fill gives the copy. Terragrunt downloads a revision only once, so a copy that already has the unit's
+// revision keeps the way in which it has got it: through the store or not. For a command that may need the files as they are, such as the
+// apply of a saved plan, it keeps exactly the stamp's form. Any other copy gets the form in which this Terragrunt would download it. A
+// cas:: source always comes through the store.
 func (c unitCopy) wantedForm(use tfcli.Use, isPlannedAnew bool) form {
 	old := c.readStamp()
 	isKept := c.hasVersion() && (old.Content == "" || old.isOf(c.source.pkg.Package))
@@ -58,7 +63,8 @@ func (c unitCopy) wantedForm(use tfcli.Use, isPlannedAnew bool) form {
 	return c.formFor(c.cache.UsesStore != nil && c.cache.UsesStore(c.isFromGit()))
 }
 
-// foundForm is for Check, which does not know how Terragrunt was started.
+// foundForm returns the form that the copy has now: that of a stamp which still vouches for it, or else the form that Terragrunt's download
+// shows, or else that of the last stamp. It is for Check, which does not know how Terragrunt was started.
 func (c unitCopy) foundForm() form {
 	old := c.readStamp()
 	if c.isVouchedBy(old) {
@@ -67,7 +73,8 @@ func (c unitCopy) foundForm() form {
 	return cmp.Or(c.downloadedForm(), old.Form)
 }
 
-// downloadedForm returns the form of Terragrunt's own download, if the copy shows it.
+// downloadedForm returns the form of Terragrunt's own download, as its .git or its read-only files show it. It returns unrecorded if the
+// copy does not show it.
 func (c unitCopy) downloadedForm() form {
 	switch {
 	case c.source.isStored():
@@ -82,7 +89,9 @@ func (c unitCopy) downloadedForm() form {
 	return unrecorded
 }
 
-// shape gives an unpacked package the form of the copy, and returns the directory for which the copy stands.
+// shape gives the unpacked package the form of the copy, and returns its directory that corresponds to the copy's top. For a form from the
+// store, it restores the committed line endings and Git's modes in a Git source, and for readOnly it removes the permission to write. It
+// changes nothing for the plain form.
 func (c unitCopy) shape(unpacked string) (fresh string, err error) {
 	fresh = filepath.Join(unpacked, c.source.root)
 	if !c.form.isFromStore() {
@@ -116,6 +125,8 @@ func (c unitCopy) shape(unpacked string) (fresh string, err error) {
 	return fresh, nil
 }
 
+// restoreLineEndings rewrites the files in dir whose line endings Git has converted, with the content that they have in the Git object
+// commit.
 func restoreLineEndings(dir string, commit []byte) error {
 	committed, err := module.CommittedFiles(dir, commit)
 	for name, content := range committed {
@@ -126,7 +137,9 @@ func restoreLineEndings(dir string, commit []byte) error {
 	return err
 }
 
-// UsesStore returns the value for Cache.UsesStore. It starts Terragrunt only when it is first called.
+// UsesStore returns the value for Cache.UsesStore: a function that tells whether this Terragrunt downloads a source through its store. It
+// never does with --no-cas, and otherwise does from 1.1.0. With the experiment, it does for Git sources, and from 1.0.7 for all. The
+// function asks Terragrunt for its version at most once, and only if that matters.
 func (c Command) UsesStore(ctx context.Context, terragrunt string, environ process.Env) func(isFromGit bool) bool {
 	release := sync.OnceValue(func() *version.Version { return version.Must(version.NewVersion(releaseOf(ctx, terragrunt, environ))) })
 	isAtLeast := func(text string) bool { return release().GreaterThanOrEqual(version.Must(version.NewVersion(text))) }

@@ -10,8 +10,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// formerTag returns an annotated tag from a committed lock file of generation 17, or nil. Its ID authenticates it. A server forgets a tag
-// that has moved, and the units that are named after it must not lose their local states when a lock removes it from that file.
+// formerTag returns the annotated tag object with this ID, or nil. It looks in the MODULE.bazel.lock of HEAD and of earlier commits, since
+// generation 17 of that file has stored such objects. The ID authenticates the object.
+//
+// A server forgets a tag that has moved. The copies that are named after that tag must not lose their local states when the lock target
+// removes the object from the file.
 func (c Cache) formerTag(id string) []byte {
 	const name = "MODULE.bazel.lock"
 	head, _ := git.At(c.Checkout, "HEAD")

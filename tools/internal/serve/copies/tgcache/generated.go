@@ -21,8 +21,9 @@ import (
 
 var writtenByRuns = lazyregexp.New(`(^|/)\.terra|terragrunt\.(values|autoinclude)\.|\.tfstate`)
 
-// checkGenerated returns ErrNotLocked if a remote template has given one of units other files than the locked ones, as when plain
-// Terragrunt has generated it from a moved ref. Even then, it returns the value for Cache.stored, which also covers the unchecked units.
+// checkGenerated compares the generated directories of units with their locked remote templates. It returns ErrNotLocked if a template is
+// not locked, if a directory has other files, as when plain Terragrunt has generated it from a moved ref, or if no block generates a unit.
+// Even then, it returns the value for Cache.stored. That also covers the units in unchecked, which it does not compare.
 func (c Cache) checkGenerated(units, unchecked []string) (stored map[string]storedSources, err error) {
 	units, needed := c.remoteOnes(units), c.remoteOnes(slices.Concat(units, unchecked))
 	if len(c.ownStacks(needed)) == 0 {
@@ -58,12 +59,13 @@ func (c Cache) checkGenerated(units, unchecked []string) (stored map[string]stor
 	return stored, nil
 }
 
-// remoteOnes returns the real paths of those units that can have a remote template.
+// remoteOnes returns the real paths of units, without those below c.Local, which cannot have a remote template.
 func (c Cache) remoteOnes(units []string) (dirs []string) {
 	return slices.DeleteFunc(xslices.Map(units, fsutil.RealPath), c.isLocal)
 }
 
-// hasStray reports whether the directory of a template has a unit that neither its stack file nor its locked files explain.
+// hasStray reports whether unit is inside the template's generated directory, although neither the stack file generates it nor the locked
+// template has a unit file there.
 func (t template) hasStray(unit string) bool {
 	if !fsutil.IsWithin(t.Dir, unit) || slices.ContainsFunc(t.stack.Units, func(u terragrunt.StackUnit) bool { return u.Dir == unit }) {
 		return false
@@ -72,7 +74,8 @@ func (t template) hasStray(unit string) bool {
 	return !t.isServed() || !slices.ContainsFunc(names, filekind.IsUnitFile)
 }
 
-// differences returns the files of a template that its generated directory lacks or has changed, and any further configuration there.
+// differences returns the files of a template that its generated directory lacks or has changed, and any further configuration, variable or
+// unit file at the top of that directory. It ignores the files that runs write, and those that Terragrunt has generated.
 func (c Cache) differences(t template) (names []string) {
 	locked := os.DirFS(filepath.Join(t.files, t.Subdir))
 	_ = fs.WalkDir(locked, ".", func(name string, _ fs.DirEntry, _ error) error {
@@ -92,7 +95,9 @@ func (c Cache) differences(t template) (names []string) {
 	return names
 }
 
-// isCopy reports whether Terragrunt can have generated a file from the locked one.
+// isCopy reports whether Terragrunt can have generated the text generated from the template's file with the text locked. They may differ as
+// normalized allows, or in sources that Terragrunt has rewritten for its store. In the template's own unit or stack file, such a source
+// must be a directory of the locked commit, if its objects are known.
 func (t template) isCopy(name, locked, generated string) bool {
 	address, isRewritten := terragrunt.Rewritten(locked, generated)
 	if !isRewritten {
@@ -101,7 +106,8 @@ func (t template) isCopy(name, locked, generated string) bool {
 	return name != t.File || t.objects == nil || t.storedSources()[address].isStored() // the units of a stack file are checked by themselves
 }
 
-// normalized removes what a plain copy may change. Git may convert line endings, and Terragrunt's store may format a stack file.
+// normalized returns the text of a file without carriage returns, and formatted if it is a stack file. Git may convert line endings, and
+// Terragrunt's store may format a stack file.
 func normalized(name, text string) string {
 	text = strings.ReplaceAll(text, "\r", "")
 	if filepath.Base(name) == filekind.StackFile {
@@ -110,7 +116,8 @@ func normalized(name, text string) string {
 	return text
 }
 
-// objectName returns what the server answers for the ref. A stored source is named by the hash of that and its path in the repository.
+// objectName returns the ID that the server answers for the template's ref: that of the annotated tag, if there is one, or else that of the
+// commit. A stored source is named by the hash of that ID and its path in the repository.
 func (t template) objectName() string {
 	if tag := t.objects.Tag; tag != nil {
 		return fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "tag %d\x00%s", len(tag), tag)))

@@ -13,8 +13,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// withGlobalSettings repeats in Git's global settings those that redirect a URL. From 1.2.3, Terragrunt promises only the global and the
-// system settings to `git ls-remote`. GIT_CONFIG_COUNT still has them all, because only that wins over the settings of a repository.
+// withGlobalSettings returns environ with GIT_CONFIG_GLOBAL set to a new file in scratch. That file includes the user's global files, and
+// repeats the url.* and protocol.* entries of settings.
+//
+// From 1.2.3, Terragrunt promises only the global and the system settings to `git ls-remote`. GIT_CONFIG_COUNT still has all settings,
+// because only that wins over those of a repository.
 func withGlobalSettings(environ process.Env, settings [][2]string, scratch string) (process.Env, error) {
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace
 	var text strings.Builder
@@ -45,7 +48,8 @@ func isDenied(name string) bool {
 	return errors.Is(err, fs.ErrPermission)
 }
 
-// globalSettingsFiles returns the user's own, in the order in which Git reads them.
+// globalSettingsFiles returns the paths of the user's global Git settings, in the order in which Git reads them: $GIT_CONFIG_GLOBAL alone,
+// or else git/config in the configuration directory, and ~/.gitconfig. They need not exist.
 func globalSettingsFiles(environ process.Env) (files []string) {
 	if file := environ.Get("GIT_CONFIG_GLOBAL"); file != "" {
 		file, _ = filepath.Abs(file) // an include would be relative to our file

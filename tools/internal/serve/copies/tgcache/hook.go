@@ -12,17 +12,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
+// ErrHookEdits fails a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
 var ErrHookEdits = errors.New("the unit's copy differs from the locked source, and restoring it could undo the edits " +
 	"of an init-from-module hook")
 
 // downloadCommand is what a hook names if it runs when Terragrunt downloads the source.
 const downloadCommand = "init-from-module"
 
+// hasHook reports whether a unit is known to have a hook for the command.
 func hasHook(unit terragrunt.Unit, command string) bool {
 	return slices.ContainsFunc(unit.HookCommands, func(v terragrunt.Value) bool { return v.Text == command })
 }
 
+// mayHaveHook reports whether a unit has a hook for the command, or may have one because a hook's commands or an include cannot be
+// evaluated.
 func mayHaveHook(unit terragrunt.Unit, command string) bool {
 	isUnknown := func(v terragrunt.Value) bool { return v.Unknown.IsSet() }
 	return hasHook(unit, command) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread.IsSet()
@@ -30,9 +33,12 @@ func mayHaveHook(unit terragrunt.Unit, command string) bool {
 
 func mayHaveDownloadHook(unit terragrunt.Unit) bool { return mayHaveHook(unit, downloadCommand) }
 
-// judgeRefill comes before the refill of a copy in which the tool is about to start. It returns the result for after that refill, which
-// replaces the files in names. Terragrunt may have to download on every run, so the command continues if the refill only exchanges the
-// files of one revision for those of another. unprepared are the files that Terragrunt would have treated differently in the locked one.
+// judgeRefill decides, before the refill of a copy in which Terraform is about to start, whether the command may continue afterwards. names
+// are the files that differ. unprepared are the files that Terragrunt would have treated differently in the locked source.
+//
+// Terragrunt may have to download on every run, so the result is nil if the refill only exchanges the files of one revision for those of
+// another. It is ErrRefilled if anything else may have prepared the copy: there are unprepared, edited or added files, or the command is
+// not init and the unit may have a hook for it or for init. If only an init-from-module hook can have added files, it is ErrNotLocked.
 func (c unitCopy) judgeRefill(unit terragrunt.Unit, old unitStamp, fresh string, names, unprepared []string) error {
 	stop := func(names ...[]string) error {
 		return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If Terragrunt must "+
@@ -58,7 +64,8 @@ func (c unitCopy) judgeRefill(unit terragrunt.Unit, old unitStamp, fresh string,
 	return stop(names, added) // the next run makes them from the locked files
 }
 
-// addedFiles returns those files of the copy that neither a source nor the unit explains.
+// addedFiles returns the files of the copy that are neither from the download, the last package or fresh, nor the unit's own. It also
+// returns the files in c.ofHook.
 func (c unitCopy) addedFiles(old unitStamp, fresh string) []string {
 	isOwn := c.rules(fresh, nil).IsOwn
 	return slices.DeleteFunc(fsutil.ListFiles(c.top), func(name string) bool {
@@ -68,7 +75,8 @@ func (c unitCopy) addedFiles(old unitStamp, fresh string) []string {
 	})
 }
 
-// touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
+// touchedByHook returns the files in difference that an init-from-module hook may have changed: they are neither as the last stamp lists
+// them, nor as Git has checked them out, nor former files of the unit. After a killed refill, it considers only the extra files.
 func (c unitCopy) touchedByHook(old unitStamp, difference inplace.Difference) []string {
 	names := difference.Names()
 	if c.wasKilled(old) { // that refill had found no edits
@@ -83,8 +91,9 @@ func (c unitCopy) touchedByHook(old unitStamp, difference inplace.Difference) []
 	})
 }
 
-// keepEdits returns the result for a copy that cannot be refilled. outdated are its files of another revision. The command stops
-// only if there are some, and the unit has a hook that the user can change.
+// keepEdits returns the error for a copy that is not refilled, because a hook may have edited the files in edited. outdated are its files
+// of another revision. The error is ErrHookEdits, which fails the command, only if there are such files and the unit is known to have an
+// init-from-module hook, which the user can change. Otherwise it is ErrNotLocked.
 func keepEdits(unit terragrunt.Unit, edited, outdated []string) (err error) {
 	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
 	const unread = "an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in "

@@ -21,6 +21,8 @@ type ownNames struct {
 	isIncomplete bool                            // the path of a generated file is unknown
 }
 
+// ownNamesOf predicts the files that Terragrunt adds to the copy of the unit in dir: its generated files, its variable files,
+// .terraform.lock.hcl, and the files of dir outside hidden directories. All their names begin with subdir, where the unit runs.
 func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 	own := ownNames{files: map[string]terragrunt.Generated{}, isIncomplete: unit.Unread.IsSet()}
 	for _, generated := range unit.Generated {
@@ -45,8 +47,9 @@ func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 	return own
 }
 
-// asPrepared returns the copy with the own files that Terragrunt has really put there, which a forecast from the unit's directory cannot
-// tell. It also returns the files of a download that have kept Terragrunt from generating one, which the package in fresh would not have.
+// asPrepared returns the copy with the own files that Terragrunt has really put there, which ownNamesOf can only predict. It adds the files
+// that a manifest lists, and removes those in whose place the source's file has stayed. ungenerated are the files of the download that have
+// kept Terragrunt from generating a file, and that the package in fresh would not have in the way.
 func (c unitCopy) asPrepared(old unitStamp, fresh, unitDir string) (_ unitCopy, ungenerated []string) {
 	c.isPrepared, c.own.files = true, maps.Clone(c.own.files)
 	unchanged := inplace.Copy{Dir: c.top}.Matching(old.Files)
@@ -78,18 +81,21 @@ func (o ownNames) has(name string) bool {
 	return isOwn
 }
 
+// addedTo returns the names in former and the unit's present files, sorted and each once.
 func (o ownNames) addedTo(former []string) []string {
 	names := slices.AppendSeq(slices.Clone(former), maps.Keys(o.files))
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// isLoaded reports whether the tool reads a file without being told to.
+// isLoaded reports whether Terraform reads a file of that name without being told to: configuration, or an automatically loaded variable
+// file.
 func (c unitCopy) isLoaded(name string) bool {
 	return filekind.IsConfiguration(path.Base(name), c.cache.Tool) || filekind.IsAutoLoaded(path.Base(name))
 }
 
-// isState reports whether a file may be a state or belongs to the tool. It is never replaced, even if the source has committed it.
+// isState reports whether a file is in a .terraform directory, or has .tfstate in its name and is a state or its backup. Such a file is
+// never replaced, even if the source has committed it.
 func (c unitCopy) isState(name string) bool {
 	switch {
 	case isInDataFolder(name):
@@ -104,7 +110,12 @@ func isInDataFolder(name string) bool {
 	return slices.Contains(strings.Split(name, "/"), stage.DataFolder)
 }
 
-// rules say what may stay beside the package that is unpacked in fresh. former are the own names of the last stamp.
+// rules returns the copy as package inplace takes it, with the rules for what may stay beside the package that is unpacked in fresh. former
+// are the own names of the last stamp.
+//
+// Own files stay: states, Terragrunt's files, the unit's files unless they yield to the package's, and those in c.ofHook and c.packed. Of
+// the other files that the package lacks, these cannot stay: the unit's former files, files of another commit, and what Terraform would
+// load in a directory of the package.
 func (c unitCopy) rules(fresh string, former []string) inplace.Copy {
 	isPackaged := func(name string) bool { return fsutil.Exists(filepath.Join(fresh, name)) }
 	isOwn := func(name string) bool {

@@ -25,7 +25,9 @@ type pass struct {
 	keepsGenerated bool // even with --source-update, which otherwise deletes all that has been generated below dir
 }
 
-// passes divides a generation. Each stack goes with the stacks below it.
+// passes divides a generation into runs of Terragrunt. If all templates can share a pass, there is only one. Otherwise each outermost stack
+// in stackDirs gets a pass in its own directory, which includes the stacks below it. If the command has a filter of stacks, filteredPasses
+// decides instead.
 func (c Command) passes(stackDirs []string, all []template) (passes []pass) {
 	if canSharePass(all) {
 		return []pass{{dir: c.WorkingDir, templates: all}}
@@ -39,13 +41,15 @@ func (c Command) passes(stackDirs []string, all []template) (passes []pass) {
 	return xslices.Map(outermost, func(dir string) pass { return pass{dir: dir, templates: within(dir, all)} })
 }
 
+// canSharePass reports whether all templates are served from the mirror, and no two need different commits of one ref.
 func canSharePass(templates []template) bool {
 	_, conflict := byRepository(templates)
 	return conflict == nil && !slices.ContainsFunc(templates, func(t template) bool { return !t.isServed() })
 }
 
-// filteredPasses all run in the command's directory, because its filters would select other stacks from anywhere else. Each pass
-// excludes the stacks of the other passes, and Terragrunt decides which of the remaining stacks it generates.
+// filteredPasses puts each stack into the first pass whose templates it can share, or else into a new one. All passes run in the command's
+// directory, because its filters would select other stacks from anywhere else. Each pass excludes the stacks of the other passes, and
+// Terragrunt decides which of the remaining stacks it generates.
 //
 // `terragrunt find` cannot tell that beforehand. Given `type=stack` and `!./prod`, it omits prod, which a generation includes.
 func (c Command) filteredPasses(stackDirs []string, all []template) (passes []pass) {
@@ -80,8 +84,9 @@ func excluding(dir string) []string {
 	return []string{"--filter=!{" + glob + "} | !type=unit", "--filter=!{" + glob + "/**} | !type=unit"}
 }
 
-// preparePasses gives each pass its repositories before any runs, so that a refusal leaves the generated directories as they are. It drops
-// a pass that cannot be served, if the command's filters leave out its stacks.
+// preparePasses creates the repositories of each pass, and returns the passes with their environments. It does so before any pass runs, so
+// that a refusal leaves the generated directories as they are. If a pass cannot be served, it drops that pass if isLeftOut is true for it,
+// and otherwise fails.
 func (c Cache) preparePasses(
 	ctx context.Context, passes []pass, scratch string, environ process.Env, isLeftOut func(pass) bool,
 ) (prepared []pass, err error) {
@@ -95,7 +100,8 @@ func (c Cache) preparePasses(
 	return prepared, nil
 }
 
-// leavesOut reports whether the command's filters select none of the stacks of a pass. Only then does the pass succeed without Git.
+// leavesOut reports whether the command's filters select none of the stacks of a pass. It finds out by running the pass with all of Git's
+// protocols forbidden, which succeeds only then. For a pass without filters, it returns false and runs nothing.
 func (c Command) leavesOut(p pass, terminal process.Terminal, terragrunt string, environ process.Env) bool {
 	if len(p.filters) == 0 { // it is the only pass, or the command has no filter of stacks
 		return false
@@ -105,7 +111,8 @@ func (c Command) leavesOut(p pass, terminal process.Terminal, terragrunt string,
 	return isDone
 }
 
-// runPasses stops at a failure or a signal. It shows Terragrunt's log after a failure, or if the command does nothing but generate.
+// runPasses runs the passes in order, and stops at a failure or a signal. isFinal is true if all have succeeded. A signal is no error. It
+// shows Terragrunt's log only after a failure, or if the command does nothing but generate.
 func (c Cache) runPasses(command Command, passes []pass, terminal process.Terminal, terragrunt string) (isFinal bool, err error) {
 	hasShown := false
 	for i, p := range passes {

@@ -19,7 +19,7 @@ import (
 // A saved plan is applied only with the source that it was made with. Its mark names that source (see package planmark). For a plan
 // without one, the copy has to tell: by its stamp, or for a stored source by the record in store.go.
 
-// ErrPlanOutdated stops `apply FILE`, which would run the scripts and data files of another revision than the plan was made with.
+// ErrPlanOutdated fails `apply FILE`, which would run the scripts and data files of another revision than the plan was made with.
 var ErrPlanOutdated = errors.New("the locked source has changed")
 
 const planAdvice = planmark.Advice + ". If the plan was made elsewhere with the new source, run `terragrunt init` first"
@@ -30,7 +30,9 @@ type savedPlan struct {
 	source    planmark.Package // zero if the plan has no mark, or was not found
 }
 
-// planOf finds the plan of a unit before Terragrunt has copied the unit's files, which replace those in its working directory.
+// planOf returns the saved plan that the command would apply in the unit in dir, or the zero value if it applies none there. It runs before
+// Terragrunt has copied the unit's files, which replace those in its working directory. So it reads the plan from --out-dir, or else from
+// the unit's directory, or else from the copy.
 func (c unitCopy) planOf(command Command, dir string) savedPlan {
 	if command.Use != tfcli.AppliesPlan || !command.mayRun(dir) {
 		return savedPlan{}
@@ -44,13 +46,14 @@ func (c unitCopy) planOf(command Command, dir string) savedPlan {
 	return savedPlan{isApplied: true, source: planmark.Read(file).Source}
 }
 
-// hasCurrentPlan reports whether the mark of the plan names the locked source.
+// hasCurrentPlan reports whether the applied plan has a mark, and that mark names the locked package.
 func (c unitCopy) hasCurrentPlan() bool {
 	planned := unitStamp{Content: c.plan.source.Content, Subdir: c.plan.source.Subdir}
 	return planned.Content != "" && planned.isOf(c.source.pkg.Package)
 }
 
-// checkPlan returns ErrPlanOutdated if the stamp names other content than the lock, unless the plan is known to be current.
+// checkPlan returns ErrPlanOutdated if a saved plan is applied, and the copy's stamp names another package than the locked one. It returns
+// nil if the plan's mark shows that it was made with the locked package, or if the stamp vouches for none.
 func (c unitCopy) checkPlan() error {
 	old := c.readStamp()
 	if !c.plan.isApplied || c.hasCurrentPlan() || old.Content == "" || old.isOf(c.source.pkg.Package) {
@@ -59,8 +62,8 @@ func (c unitCopy) checkPlan() error {
 	return fmt.Errorf("%w since this unit last ran: %s → %s.\n%s", ErrPlanOutdated, old.Source, c.source, planAdvice)
 }
 
-// checkMark returns ErrPlanOutdated if the plan is known to be outdated. It is not for the shim, which also finds the old plans of units
-// that Terragrunt leaves out.
+// checkMark returns ErrPlanOutdated if the plan's mark names another package than the locked one. A plan without a mark passes. Only Check
+// uses it, because Fill also finds the old plans of units that Terragrunt leaves out.
 func (c unitCopy) checkMark() error {
 	if c.plan.source.Content == "" || c.hasCurrentPlan() {
 		return nil
@@ -72,8 +75,11 @@ func errOtherSource(planned planmark.Package, found string) error {
 	return fmt.Errorf("%w since the plan was saved: %s → %s.\n%s", ErrPlanOutdated, printable.Line(planned.Name), found, planmark.Advice)
 }
 
-// packedFiles returns the edited data files that may stay in a copy for which no stamp vouches, as after a CI artifact has lost its times.
-// A plan may have packed them, and its apply would otherwise upload what the source has committed.
+// packedFiles returns those of the edited data files that may stay in a copy for which no stamp vouches, as after a CI artifact has lost
+// its times. A plan may have packed them, and its apply would otherwise upload what the source has committed.
+//
+// They are the files with the content that the plan's mark records. In a copy of the locked Git source that has only lost its times, they
+// also include the files that cannot have come with a download.
 func (c unitCopy) packedFiles(old unitStamp, edited []string) []string {
 	var ofPlan inplace.Files
 	if c.hasCurrentPlan() {
@@ -91,8 +97,11 @@ func (c unitCopy) packedFiles(old unitStamp, edited []string) []string {
 
 func (c unitCopy) isFromGit() bool { return strings.HasPrefix(c.source.pkg.Source, "git::") }
 
-// checkRestoring returns ErrPlanOutdated if a refill would undo edits on which a plan may depend. A mark lacks those
-// that came after the tool had ended, as from a hook.
+// checkRestoring returns ErrPlanOutdated if a saved plan is applied, and a refill would undo edits of data files on which that plan may
+// depend. Edits of configuration and of the unit's files do not matter, and neither does a copy of another version.
+//
+// A plan that is marked with the locked package passes, unless the copy may have lost its times and its edits cannot be told from a
+// download. A mark lacks the edits that came after Terraform had ended, as from a hook.
 func (c unitCopy) checkRestoring(old unitStamp, edited []string) error {
 	edited = slices.DeleteFunc(without(edited, old.Own), c.isLoaded) // the plan has its own configuration
 	mayHaveLostTimes := old.isOf(c.source.pkg.Package) && !c.isVouchedBy(old)
@@ -106,7 +115,8 @@ func (c unitCopy) checkRestoring(old unitStamp, edited []string) error {
 		ErrPlanOutdated, printable.Few(edited))
 }
 
-// putBack restores what the plan has packed over a file of its source, if an earlier command has set that aside.
+// putBack restores the data files that the applied plan has rewritten, such as a zip file that it has packed again, if a refill has set
+// them aside since. It does so only for a plan that is marked with the locked package, and returns inuse.ErrApplying during another apply.
 func (c unitCopy) putBack() error {
 	if !c.hasCurrentPlan() || len(c.plan.source.Rewritten) == 0 {
 		return nil
@@ -122,8 +132,8 @@ func (c unitCopy) putBack() error {
 	return files.PutBack(found)
 }
 
-// BeginPlan comes before a plan in the copy at top, and after Check. finish returns the source for the plan's mark. It is nil if the
-// source is not verified, or top is empty.
+// BeginPlan reads the stamp of the copy at top before a plan, and after Check. After the plan, finish returns the source for the plan's
+// mark, with the data files that have been rewritten. finish is nil if no stamp vouches for the copy, or top is empty.
 func (c Cache) BeginPlan(top string) (finish func() planmark.Package) {
 	used := copyAt(top)
 	used.cache = c
@@ -141,7 +151,8 @@ func (c Cache) BeginPlan(top string) (finish func() planmark.Package) {
 }
 
 // CheckPlan returns ErrPlanOutdated if the copy at top has another source than the plan's mark. It covers the copies that Check cannot
-// compare with the lock, and one that another command has refilled since. It may also return planmark.ErrFilesMissing.
+// compare with the locked source, and one that another command has refilled since. It may return planmark.ErrFilesMissing if the copy has
+// the package's original in place of a file that the plan has rewritten. A plan without a mark passes.
 func CheckPlan(top string, plan planmark.Plan) error {
 	planned := plan.Source
 	if top == "" || planned.Content == "" {

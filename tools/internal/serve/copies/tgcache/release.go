@@ -22,8 +22,8 @@ var (
 	errMayForward = errors.New("the program may start another Terragrunt next time")
 )
 
-// releaseOf returns the version of a Terragrunt. Asking costs about as much as planning a small unit, so the answer is remembered, unless
-// the program is a wrapper or a version manager.
+// releaseOf returns the version of a Terragrunt program, or the guess of askRelease. Asking costs about as much as planning a small unit,
+// so the answer is remembered while the program's file is unchanged, unless that is a wrapper or a version manager.
 func releaseOf(ctx context.Context, terragrunt string, environ process.Env) string {
 	release, _ := remember.Value([]any{"terragrunt", terragrunt}, func(watch func(string)) (string, error) {
 		watch(terragrunt)
@@ -36,7 +36,8 @@ func releaseOf(ctx context.Context, terragrunt string, environ process.Env) stri
 	return release
 }
 
-// askRelease returns its best guess even with an error.
+// askRelease returns the version that `terragrunt --version` prints. If it prints none, askRelease returns 1.1.0 if the program merges
+// terragrunt.autoinclude.hcl by default, and otherwise 1.0.0. It returns that guess even with an error.
 func askRelease(ctx context.Context, terragrunt string, environ process.Env) (string, error) {
 	cmd := exec.CommandContext(ctx, terragrunt, "--version")
 	cmd.Env = append(environ.Without("TG_", "TERRAGRUNT_"), environ.Only("TG_VERSION=", "TERRAGRUNT_VERSION=")...) // of version managers
@@ -52,6 +53,8 @@ func askRelease(ctx context.Context, terragrunt string, environ process.Env) (st
 	return "1.0.0", cmp.Or(err, renderErr)
 }
 
+// isTerragruntItself reports whether Go's build information shows that program is Terragrunt's own binary, and not a script or a version
+// manager.
 func isTerragruntItself(program string) bool {
 	if info, err := buildinfo.ReadFile(program); err == nil {
 		return info.Path == terragruntModule

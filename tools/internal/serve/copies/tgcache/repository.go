@@ -33,7 +33,8 @@ var (
 	writtenURL = lazyregexp.New(`(?s)^(?:git::)?((?:[^/]*://)?.*?)(?://|\?|$)`) // of a source, without its subdirectory and query
 )
 
-// byRepository groups the served templates by URL. It fails if two of them need different files or Git objects under one ref.
+// byRepository groups the served templates by URL and ref, and prefers for each ref a template that has Git objects. It fails if two of
+// them need different files or Git objects under one ref.
 func byRepository(all []template) (map[string]repository, error) {
 	revision := func(t template) string { return cmp.Or(t.pkg.Package.Commit, t.pkg.Package.Content) }
 	differ := func(a, b template) bool {
@@ -57,8 +58,11 @@ func byRepository(all []template) (map[string]repository, error) {
 	return repositories, nil
 }
 
-// serve creates the repositories for one generation, and returns the environment in which Git uses them. Those settings also reach the
-// run_cmd of a stack file, so none of them may change the branches or objects of another repository.
+// serve creates a temporary Git repository in scratch for each URL of the served templates, and returns the environment in which Git takes
+// those URLs from there. Under --locked, that environment forbids other downloads, unless a template is listed. serve fails if one URL has
+// both served and other templates, or if Git does not follow the redirection.
+//
+// These settings also reach the run_cmd of a stack file, so none of them may change the branches or objects of another repository.
 func (c Cache) serve(ctx context.Context, all []template, scratch string, environ process.Env) (process.Env, error) {
 	repositories, err := byRepository(all)
 	if err != nil || len(all) == 0 {
@@ -114,19 +118,23 @@ func (c Cache) serve(ctx context.Context, all []template, scratch string, enviro
 	return withGlobalSettings(environ, settings, scratch)
 }
 
-// spellings returns the forms in which Git may get the URL of a template. Terragrunt's store passes some as they are written.
+// spellings returns the forms in which Git may get the URL of a template: the normal one, and the written one without subdirectory and
+// query. Terragrunt's store passes some URLs as they are written.
 func (t template) spellings() []string {
 	written := writtenURL.FindStringSubmatch(t.Written)[1]
 	return slices.DeleteFunc([]string{t.url, written}, func(url string) bool { return url == "" })
 }
 
-// resolveURL returns what Git would contact for a URL, and sends no request.
+// resolveURL returns what Git would contact for a URL after applying its insteadOf rules, or the URL itself if Git fails. It sends no
+// request.
 func resolveURL(ctx context.Context, url string, environ process.Env) string {
 	resolved, _ := git.Runner{Dir: ".", Env: environ.Only("GIT_CONFIG_")}.Line(ctx, "ls-remote", "--get-url", "--", url)
 	return cmp.Or(resolved, url) // without Git, Terragrunt fails too
 }
 
-// nameOf returns the full name under which a ref is served. Unlike a branch, a tag reaches a clone with a depth.
+// nameOf returns the full name under which the repository serves a ref. That is refs/tags/REF, because unlike a branch, a tag reaches a
+// clone with a depth. A ref that is a prefix of another, such as release beside release/1.0, becomes a branch, and the empty ref is the
+// default branch.
 func (r repository) nameOf(ref string) string {
 	if ref == "" {
 		return defaultBranch
@@ -139,7 +147,9 @@ func (r repository) nameOf(ref string) string {
 	return "refs/tags/" + ref
 }
 
-// create makes the same commits every time, so that Terragrunt's store does not grow.
+// create makes a bare repository in the runner's directory, with one commit of the locked files for each ref. It makes the same commits
+// every time, so that Terragrunt's store does not grow. If a template needs the server's real objects, create points its ref at those, and
+// fails if they are not locked or do not fit the files.
 func (r repository) create(ctx context.Context, runner git.Runner) error {
 	var stream strings.Builder
 	for ref, t := range r {
@@ -180,8 +190,9 @@ func (r repository) create(ctx context.Context, runner git.Runner) error {
 	return nil
 }
 
-// useRealObjects points a ref at the commit or tag that the server had, if the locked files are exactly its tree. Terragrunt names the
-// directory of a stored source after that object, so with a commit of ours it would not find a local state.
+// useRealObjects adds the server's commit, and any annotated tag, to the repository, and points the ref name at them. It fails unless the
+// locked files are exactly that commit's tree. Terragrunt names the directory of a stored source after that object, so with a commit of
+// ours it would not find a local state.
 func (t template) useRealObjects(ctx context.Context, runner git.Runner, name string) error {
 	commit := t.pkg.Package.Commit
 	if err := module.CheckRecreation(t.ref, commit, t.objects.Commit, t.files); err != nil {
@@ -207,7 +218,8 @@ func (t template) useRealObjects(ctx context.Context, runner git.Runner, name st
 	return nil
 }
 
-// addFile reads the file if data is nil.
+// addFile appends the command that adds the file or symbolic link top/name to a stream for `git fast-import`. A file's content is data, or
+// is read from the disk if data is nil. It skips a directory.
 func addFile(stream *strings.Builder, top, name string, data []byte) error {
 	mode, file := "100644", filepath.Join(top, name)
 	info, err := os.Lstat(file)

@@ -37,10 +37,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// ErrNotLocked says that Terragrunt runs a source for which the lock does not vouch. It stops a command only under --locked.
+// ErrNotLocked says that Terragrunt runs a source that is not locked. It fails a command only under --locked.
 var ErrNotLocked = errors.New("the source is not locked")
 
-// errNoCommit says that a unit's versions file is invalid, or that the mirror lacks its commit. It stops only a command that loads modules.
+// errNoCommit says that a unit's locked.tfversions is invalid, or that the mirror lacks its commit. It fails only a command that loads
+// modules.
 var errNoCommit = errors.New("cannot serve the locked commit")
 
 // Cache serves the units of one checkout.
@@ -74,7 +75,9 @@ type source struct {
 	commit      []byte // the Git object of a cas:: source
 }
 
-// sourceOf does not repeat the source in an error, since an unlocked one may have credentials.
+// sourceOf returns the locked source of a unit. It returns ErrNotLocked if the source is local, cannot be evaluated or is not in the
+// mirror, and otherwise any error of packageOf. If only the package is unavailable, the result still has the names of the copy. The error
+// does not repeat the source, since an unlocked one may have credentials.
 func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 	address, version, isRemote := unit.RemoteSource()
 	switch {
@@ -127,6 +130,9 @@ func hashesWithVersion(query url.Values, attribute, release string) (hashes []st
 	return hashes
 }
 
+// packageOf returns the mirror's package for the source of a unit or a template: the release that version specifies for a registry's
+// module, and otherwise the package that the directory's record selects. It returns errNoCommit if that record cannot be served. Without a
+// package, it returns the reason for its refusal, or ErrNotLocked.
 func (c Cache) packageOf(call records.Call, version string) (stage.RemoteModule, error) {
 	s, exact := call.Source, pin.Requirement{Kind: pin.Module, Constraint: version}
 	if s.IsRegistry() {
@@ -146,6 +152,7 @@ func (c Cache) packageOf(call records.Call, version string) (stage.RemoteModule,
 
 func notLocked(reason string) error { return fmt.Errorf("%w, because %s", ErrNotLocked, reason) }
 
+// String returns the source with its version, or with the first 12 characters of its commit or content hash.
 func (s source) String() string {
 	if s.pkg.Version != "" {
 		return s.pkg.Source + " " + s.pkg.Version
@@ -153,7 +160,8 @@ func (s source) String() string {
 	return fmt.Sprintf("%s (%.12s)", module.WithoutCommit(s.pkg.Source), cmp.Or(s.pkg.Package.Commit, s.pkg.Package.Content))
 }
 
-// unpack verifies a package, and returns a directory below scratch with what Terragrunt would have downloaded.
+// unpack fetches a package if necessary, verifies it, and unpacks it below scratch. It returns the directory with what Terragrunt would
+// have downloaded, which is only the subdirectory if a registry names one.
 func (c Cache) unpack(pkg stage.RemoteModule, scratch string) (dir string, err error) {
 	if c.Fetch != nil {
 		if pkg, err = c.Fetch(pkg); err != nil {
@@ -173,12 +181,12 @@ func (c Cache) unpack(pkg stage.RemoteModule, scratch string) (dir string, err e
 	return dir, fsutil.Copy(part, dir)
 }
 
-// say prints a message as one line, since it may name any file of a download.
+// say prints a message as one line without control characters, since it may name any file of a download.
 func (c Cache) say(severity printer.Severity, format string, args ...any) {
 	c.Printer.Print(severity, "%s", printable.Line(fmt.Sprintf(format, args...)))
 }
 
-// show returns the name of a unit for messages.
+// show returns the path of a unit relative to the checkout, with symbolic links resolved. Messages and records use that name.
 func (c Cache) show(dir string) string {
 	return fsutil.Relative(fsutil.RealPath(c.Checkout), fsutil.RealPath(dir))
 }

@@ -29,15 +29,18 @@ const noSourceUpdate = "--source-update=false"
 // generatingVariable has the directory of a pass. The user's Terragrunt may be a wrapper that hands the pass back to the shim.
 const generatingVariable = "TFMIRROR_TERRAGRUNT_GENERATING"
 
-// affectsGeneration reports whether a flag decides which units are generated, what the expressions of a stack file come to, or how
-// Terragrunt logs. With remote templates, the user sees only the log of our generation.
+// affectsGeneration reports whether a flag must be passed on to our `stack generate`, because it decides which units are generated, what
+// the expressions of a stack file come to, or how Terragrunt logs. With remote templates, the user sees only the log of our generation.
 func affectsGeneration(flag string) bool {
 	isOfLog := flag == "no-color" || strings.HasPrefix(flag, "log-")
 	return slices.Contains(generationFlags, flag) || slices.Contains(filterFlags, flag) || strings.HasPrefix(flag, "iam-") || isOfLog
 }
 
-// GenerateStacks has Terragrunt generate the units that the command is going to generate, so that Fill finds them. If it has supplied
-// remote templates, it returns true, and the command must not generate again.
+// GenerateStacks has Terragrunt generate the units that the command is going to generate, so that Fill finds them. Remote templates then
+// come from the mirror. It does nothing if the command generates no stacks, or is itself one of our passes.
+//
+// isFinal is true if it has supplied remote templates, and the command must then not generate again. If no template needs the mirror, or
+// the command has a Git filter, it generates only for Fill's sake, and ignores a failure.
 func (c Cache) GenerateStacks(
 	ctx context.Context, command Command, terminal process.Terminal, terragrunt string, environ process.Env,
 ) (isFinal bool, err error) {
@@ -86,7 +89,8 @@ func (c Cache) GenerateStacks(
 	return c.runPasses(command, passes, terminal, terragrunt)
 }
 
-// warnOfForgottenTags is for a generation, which decides the copies. The templates are read again for each command of each unit.
+// warnOfForgottenTags prints one warning for each package whose locked annotated tag is no longer known, so that its units get other
+// copies. Only a generation calls it, because that decides the copies, and the templates are read again for each command of each unit.
 func (c Cache) warnOfForgottenTags(all []template) {
 	isWarned := map[string]bool{}
 	for _, t := range all {
@@ -98,7 +102,8 @@ func (c Cache) warnOfForgottenTags(all []template) {
 	}
 }
 
-// outerTemplates returns the packages that readTemplates asks for while it has none of them, so without those that a remote stack names.
+// outerTemplates returns the packages of the remote templates that the user's own stack files in and above dirs name, so that they can be
+// fetched together. It fetches and unpacks nothing, so it omits the templates that a remote stack names.
 func (c Cache) outerTemplates(dirs []string) (packages []stage.RemoteModule) {
 	c.Fetch = func(pkg stage.RemoteModule) (stage.RemoteModule, error) {
 		packages = append(packages, pkg)
@@ -108,12 +113,13 @@ func (c Cache) outerTemplates(dirs []string) (packages []stage.RemoteModule) {
 	return packages
 }
 
-// within returns the templates that a generation in a directory copies.
+// within returns the templates whose generated directories are strictly below dir. A generation in dir copies those.
 func within(dir string, all []template) []template {
 	dir = fsutil.RealPath(dir)
 	return slices.DeleteFunc(slices.Clone(all), func(t template) bool { return t.Dir == dir || !fsutil.IsWithin(dir, t.Dir) })
 }
 
+// firstUnlocked returns why the first template that the mirror cannot supply is unavailable, or nil.
 func (c Cache) firstUnlocked(all []template) error {
 	if i := slices.IndexFunc(all, func(t template) bool { return t.unlocked != nil }); i >= 0 {
 		return c.about(all[i], all[i].unlocked)
@@ -121,7 +127,9 @@ func (c Cache) firstUnlocked(all []template) error {
 	return nil
 }
 
-// admitTemplates warns of what Terragrunt is going to download, or returns why it must not generate.
+// admitTemplates returns why Terragrunt must not generate from these templates, or nil. A template that is not locked, or any remote one
+// under a Git filter, only causes a warning. Under NeedsMirror it is refused, and so it is under --locked, unless a filter of stacks may
+// leave it out. In an outdated shell, a command that only generates fails if it needs any remote template.
 func (c Cache) admitTemplates(command Command, all []template) error {
 	err := c.firstUnlocked(all)
 	isServed := slices.ContainsFunc(all, template.isServed)
@@ -143,7 +151,8 @@ func (c Cache) admitTemplates(command Command, all []template) error {
 	return nil
 }
 
-// runGeneration may run the user's commands, so Terragrunt gets the signals that it would, but none of the input.
+// runGeneration runs `terragrunt stack generate` for one pass, and returns its output without printing it, and whether it has succeeded. A
+// generation may run the user's commands, so Terragrunt gets the signals that it would, but none of the input.
 func (c Command) runGeneration(terminal process.Terminal, terragrunt string, p pass) (output []byte, isDone bool) {
 	log, err := os.CreateTemp("", "tfmirror-") // a pipe would wait for whatever those commands leave running
 	if err != nil {
@@ -163,7 +172,8 @@ func (c Command) runGeneration(terminal process.Terminal, terragrunt string, p p
 	return []byte(fsutil.Load(log.Name())), code == 0 && err == nil
 }
 
-// WithoutGeneration returns Terragrunt's arguments for after a final generation. A variable would reach the commands of hooks too.
+// WithoutGeneration returns Terragrunt's arguments with --no-stack-generate added, before any --. They are for the command after a final
+// generation. A variable would reach the commands of hooks too.
 func WithoutGeneration(args []string) []string {
 	end := slices.Index(append(slices.Clip(args), "--"), "--")
 	return slices.Concat(args[:end], []string{"--no-stack-generate"}, args[end:])

@@ -35,7 +35,8 @@ func (c unitCopy) isHeld() bool { return fsutil.Exists(c.heldDir()) }
 
 func (c unitCopy) dropHold() error { return os.RemoveAll(c.heldDir()) }
 
-// hold comes before a refill. An earlier hold stays, since that is the copy which Terragrunt last used.
+// hold keeps the whole copy as hard links in heldDir, before a refill that gives it another version. It does nothing if the copy has no
+// state, or already has the unit's version. An earlier hold stays, since that is the copy which Terragrunt last used.
 func (c unitCopy) hold() error {
 	if c.hasVersion() || c.isHeld() || len(statesIn(c.top)) == 0 {
 		return nil
@@ -47,7 +48,8 @@ func (c unitCopy) hold() error {
 	return os.Rename(partial, c.heldDir())
 }
 
-// renewHold follows the states that the user has added, replaced or removed, so that no outdated one comes back.
+// renewHold replaces the states in the held copy with links to the copy's present states, so that no state comes back that the user has
+// replaced or removed. If the copy has no state any more, it drops the hold.
 func (c unitCopy) renewHold() error {
 	states := statesIn(c.top)
 	if len(states) == 0 {
@@ -66,7 +68,9 @@ func (c unitCopy) renewHold() error {
 	return nil
 }
 
-// settle ends a hold if Terragrunt has downloaded since the refill, and otherwise calls ifUntouched.
+// settle deals with the held copy, if there is one, while other commands are kept out. If Terragrunt has downloaded nothing since the
+// refill, it calls ifUntouched. Otherwise it ends the hold: it restores the whole copy after a failed download that has left no state, and
+// else only the states.
 func (c unitCopy) settle(ctx context.Context, ifUntouched func() error) error {
 	if !c.isHeld() {
 		return nil
@@ -91,7 +95,8 @@ func (c unitCopy) settle(ctx context.Context, ifUntouched func() error) error {
 	return nil
 }
 
-// restoreCopy replaces the remains of a failed download.
+// restoreCopy replaces the remains of a failed download with the held copy, and tells the user. Its files, except the providers, first
+// become independent of their hard links. No stamp vouches for the restored copy.
 func (c unitCopy) restoreCopy() error {
 	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), isOfProvider) {
 		held := filepath.Join(c.heldDir(), name)
@@ -112,7 +117,9 @@ func (c unitCopy) restoreCopy() error {
 	return nil
 }
 
-// restoreStates overwrites no state, since the one in the copy may be newer.
+// restoreStates copies back each held state that the copy lacks, tells the user, and ends the hold. It overwrites no state, since the one
+// in the copy may be newer. If a held state differs, or the download has deleted other files together with a state, it moves the held copy
+// aside with a warning instead of deleting it.
 func (c unitCopy) restoreStates() error {
 	var replaced []string
 	wasDeleted := false
@@ -152,7 +159,8 @@ func isOfProvider(name string) bool {
 	return strings.Contains("/"+name, "/"+stage.DataFolder+"/providers/")
 }
 
-// copyHeld writes a file that shares its content with no other name. It skips a symbolic link.
+// copyHeld copies the file held to the path to, which may be the same, so that the result shares its content with no other name. It skips a
+// symbolic link.
 func copyHeld(held, to string) error {
 	info, err := os.Lstat(held)
 	if err != nil || !info.Mode().IsRegular() {
@@ -164,7 +172,7 @@ func copyHeld(held, to string) error {
 	return fsutil.CopyFile(held, to, info.Mode())
 }
 
-// onlyHeld returns the files that the copy has lost, such as a key that a module wrote, except those of Terraform, Terragrunt and Git.
+// onlyHeld returns the held files that the copy has lost, such as a key that a module wrote, except those of Terraform, Terragrunt and Git.
 // They cannot go back, since they may be part of another revision.
 func (c unitCopy) onlyHeld() []string {
 	return slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), func(name string) bool {
@@ -173,11 +181,13 @@ func (c unitCopy) onlyHeld() []string {
 	})
 }
 
+// statesIn returns the names of the files below top for which needsHolding is true.
 func statesIn(top string) []string {
 	return slices.DeleteFunc(fsutil.ListFiles(top), func(name string) bool { return !needsHolding(top, name) })
 }
 
-// needsHolding reports whether a file is a state, to which a backend may give any name, or selects the workspace.
+// needsHolding reports whether a regular file is a state, or the file that selects the workspace. A backend may give a state any name, so
+// besides *.tfstate it recognizes one by its first bytes. It is false for the record of the backend and the modules in .terraform.
 func needsHolding(top, name string) bool {
 	_, inData, _ := strings.Cut("/"+name, "/"+stage.DataFolder+"/")
 	if inData == tfcli.RecordFile || strings.HasPrefix(inData, "modules/") || !fsutil.IsRegular(filepath.Join(top, name)) {
@@ -196,7 +206,8 @@ func needsHolding(top, name string) bool {
 	return bytes.Contains(head, []byte(`"serial":`)) && bytes.Contains(head, []byte(`"lineage":`)) // also in an encrypted state
 }
 
-// linkTree opens no directory to more users than before. It leaves out what it may not read, as a container may have written.
+// linkTree recreates the tree from at the path to, with hard links in place of its files. It opens no directory to more users than before,
+// and leaves out what it may not read, as a container may have written.
 func linkTree(from, to string) error {
 	return filepath.Walk(from, func(file string, info fs.FileInfo, err error) error {
 		link := filepath.Join(to, fsutil.Relative(from, file))
@@ -214,7 +225,8 @@ func linkTree(from, to string) error {
 	})
 }
 
-// hardLink copies only where it cannot link. The tools write a state in place, so a link also follows an apply outside with_mirror.
+// hardLink creates to as a hard link to from, or as a copy where it cannot link. For a symbolic link, it creates an equal one. Terraform
+// writes a state in place, so a hard link also follows an apply outside with_mirror.
 func hardLink(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err

@@ -25,11 +25,14 @@ const storeAdvice = "If Terragrunt's store has been edited, delete terragrunt/ca
 
 var errNotStored = notLocked("no stack file is known to generate this unit from a template in the repository")
 
+// isStored reports whether the source is a cas:: address, which stands for a directory of a template's commit.
 func (s source) isStored() bool { return s.root != "" }
 
 // storedSources has a source for each directory of a template's commit, by the address under which Terragrunt would store it.
 type storedSources map[string]source
 
+// storedSources returns a source for each directory of the template's package, by the cas:: address that Terragrunt would give it. It
+// returns nil if the template has no Git objects.
 func (t template) storedSources() storedSources {
 	if t.objects == nil {
 		return nil
@@ -47,6 +50,8 @@ func (t template) storedSources() storedSources {
 	return sources
 }
 
+// storedSourceOf returns the locked source for a unit's cas:: address. It returns errNotStored unless c.stored has that address for this
+// very unit, and the subdirectory stays inside the source.
 func (c Cache) storedSourceOf(unit terragrunt.Unit) (source, error) {
 	address, subdir := unit.StoredSource()
 	s, isLocked := c.stored[fsutil.RealPath(filepath.Dir(unit.File))][address]
@@ -56,9 +61,11 @@ func (c Cache) storedSourceOf(unit terragrunt.Unit) (source, error) {
 	return s, nil
 }
 
+// plannedFile returns the path of the file that names the copy in which a saved plan without a mark may be applied.
 func (c unitCopy) plannedFile() string { return c.beside("planned") }
 
-// acceptPlansIn records the name of a copy. An empty name has each saved plan refused, until the unit is planned again.
+// acceptPlansIn records that saved plans without a mark may be applied only in the copy with this name. With an empty name, all such plans
+// are refused until the unit is planned again. It does nothing unless the source is stored.
 func (c unitCopy) acceptPlansIn(name string) error {
 	if !c.source.isStored() {
 		return nil
@@ -66,7 +73,9 @@ func (c unitCopy) acceptPlansIn(name string) error {
 	return fsutil.Write(c.plannedFile(), []byte(name), 0o644)
 }
 
-// notePlans comes before a copy is filled. Without a record, another copy may still have saved a plan, as with plain Terragrunt.
+// notePlans updates the record of acceptPlansIn before a copy is filled. The user's own init accepts plans in this copy. If there is no
+// record, and the copy is new in a unit that has been run before, it refuses all plans, because another copy may have saved one, as with
+// plain Terragrunt.
 func (c unitCopy) notePlans(isUsersInit bool) error {
 	switch {
 	case isUsersInit:
@@ -77,8 +86,9 @@ func (c unitCopy) notePlans(isUsersInit bool) error {
 	return nil
 }
 
-// refusePlansOfOtherFiles comes before a refill. If a copy without a stamp differs from the package, a saved plan may depend on what
-// differs. A variable file that a hook has added is harmless, because the plan has its values.
+// refusePlansOfOtherFiles must be called before a refill. If Terragrunt's own copy of a stored source, which has no stamp, differs from the
+// package in fresh, it records that all saved plans without a mark are refused, since one may depend on what differs. A variable file that
+// a hook has added is harmless, because the plan has its values.
 func (c unitCopy) refusePlansOfOtherFiles(old unitStamp, fresh string) error {
 	if !c.source.isStored() || old.Source != "" || !c.hasVersion() {
 		return nil
@@ -91,7 +101,8 @@ func (c unitCopy) refusePlansOfOtherFiles(old unitStamp, fresh string) error {
 	return c.acceptPlansIn("")
 }
 
-// checkPlannedCopy returns ErrPlanOutdated if there is a record, and it does not name this copy.
+// checkPlannedCopy returns ErrPlanOutdated if the record of acceptPlansIn exists, and does not name this copy. It returns nil unless the
+// source is stored, and for a plan that is marked with the locked package.
 func (c unitCopy) checkPlannedCopy() error {
 	if !c.source.isStored() || c.hasCurrentPlan() {
 		return nil

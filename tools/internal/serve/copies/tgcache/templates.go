@@ -20,7 +20,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// A template is the remote one of a generated directory. One without a url stands for the blocks of a stack that cannot be evaluated.
+// template is the remote source from which a stack generates a directory. One without a url stands for the blocks of a stack that cannot be
+// evaluated.
 type template struct {
 	terragrunt.Remote
 	stackDir string            // of the stack file that the user has written
@@ -38,9 +39,11 @@ type template struct {
 	lacksTag     bool           // among those objects, because the server has forgotten the locked one
 }
 
+// isServed reports whether the template's locked package has been unpacked.
 func (t template) isServed() bool { return t.files != "" }
 
-// LocalDir returns a directory if no unit at or below it can have a remote template, and otherwise "".
+// LocalDir returns the real path of dir if no unit at or below it can have a remote template, and otherwise "". That is the value for
+// Cache.Local.
 func (c Cache) LocalDir(dir string) string {
 	all := c.readTemplates(append(directoriesWith(dir, filekind.StackFile), dir), "", func(string) bool { return false })
 	if slices.ContainsFunc(all, func(t template) bool { return t.url != "" || t.unlocked != nil }) {
@@ -49,8 +52,8 @@ func (c Cache) LocalDir(dir string) string {
 	return fsutil.RealPath(dir)
 }
 
-// TemplateCalls returns the remote templates from which the user's own stack files generate a unit. It unpacks nothing, so it omits those
-// that a remote stack names.
+// TemplateCalls returns, as calls, the remote templates from which the user's own stack files generate a unit, except listed ones. It
+// unpacks nothing, so it omits those that a remote stack names.
 func (c Cache) TemplateCalls(unit string) (calls []records.Call) {
 	if unit = fsutil.RealPath(unit); c.isLocal(unit) {
 		return nil
@@ -68,10 +71,12 @@ func (c Cache) templateCall(dir string, s module.Source) records.Call {
 	return records.Call{Dir: c.show(dir), Source: s, IsTemplate: true, IsInUnit: true}
 }
 
+// isLocal reports whether a unit is at or below c.Local, so that it cannot have a remote template.
 func (c Cache) isLocal(unit string) bool { return c.Local != "" && fsutil.IsWithin(c.Local, unit) }
 
-// readTemplates evaluates the user's stack files in and above some directories. If a generated directory is needed, it unpacks the locked
-// template into scratch, and follows it.
+// readTemplates evaluates the user's stack files in and above dirs, and returns their remote templates. If isNeeded is true for a generated
+// directory, it unpacks the locked template into scratch, and follows the templates that it names. A template that the mirror cannot supply
+// has the reason in its field unlocked. For a stack that cannot be evaluated and may download, it adds a template without a URL.
 func (c Cache) readTemplates(dirs []string, scratch string, isNeeded func(dir string) bool) (all []template) {
 	unpacked := map[string]unpackResult{} // by package
 	objects := map[string]objectsResult{} // likewise
@@ -155,7 +160,8 @@ type unpackResult struct {
 	err   error
 }
 
-// unpackTemplate gives a template its locked package.
+// unpackTemplate sets t.pkg to the locked package of call, and t.files to a directory in scratch with its files. It unpacks each package
+// only once, and keeps the result or the error in unpacked.
 func (c Cache) unpackTemplate(t *template, call records.Call, scratch string, unpacked map[string]unpackResult) (err error) {
 	if t.pkg, err = c.packageOf(call, ""); err != nil {
 		return err
@@ -171,15 +177,16 @@ func (c Cache) unpackTemplate(t *template, call records.Call, scratch string, un
 	return result.err
 }
 
-// objectsResult is unpackResult for Git objects.
+// objectsResult has the Git objects of a package, or why they cannot be read.
 type objectsResult struct {
 	objects  *fact.Template
 	lacksTag bool
 	err      error
 }
 
-// objectsOf returns the Git objects that a record names, from their package. A fact of generation 17 has them itself. useRealObjects
-// verifies them against the commit of the template.
+// objectsOf returns the Git objects that a record names. It reads them from their own package, once for each, and keeps the result in read.
+// A record of generation 17 has the objects itself. If the annotated tag is missing, it tries formerTag. It does not verify the objects
+// against the template's commit, which useRealObjects does.
 func (c Cache) objectsOf(t template, record *fact.Template, read map[string]objectsResult) objectsResult {
 	if record.GitObjects == nil {
 		return objectsResult{objects: record}
@@ -204,7 +211,8 @@ func (c Cache) objectsOf(t template, record *fact.Template, read map[string]obje
 	return read[name]
 }
 
-// recordOf returns the fact in the checkout's lock file that tells the Git objects of a template's ref.
+// recordOf returns the fact in the checkout's lock file that tells the Git objects of a template's ref, or an empty one if there is none.
+// It prefers a fact that has the annotated tag.
 //
 // Terragrunt names a unit's copy, which may hold a local state, after the ref's object. So all templates of one stack get the same record,
 // whatever the order of their blocks. If none of them has a record yet, they take that of another template of the package.
@@ -242,6 +250,7 @@ func (c Cache) recordOf(t template, ofStack []template, extensions lockfile.Exte
 	return slices.MaxFunc(own, func(a, b *fact.Template) int { return cmp.Compare(tagOf(a), tagOf(b)) })
 }
 
+// about prefixes err with the generated directory to which a template belongs.
 func (c Cache) about(t template, err error) error {
 	return fmt.Errorf("the template of %s: %w", c.show(t.Dir), err)
 }

@@ -14,10 +14,12 @@ import (
 // TrialsFile returns the file for records.Reader.CheckTrials that belongs to the copy at top.
 func TrialsFile(top string) string { return copyAt(top).beside("trials.json") }
 
-// triedFile has the ref as the version file has it, since the query of an unlocked source may hold a key.
+// triedFile returns the path of the file that notes the ref of the last unlocked run. That file has the ref as a hash, as the version file
+// does, since the query of an unlocked source may hold a key.
 func (c unitCopy) triedFile() string { return c.beside(c.source.urlHash + ".tried") }
 
-// beginTrial comes before the tool runs a source that is not locked.
+// beginTrial notes the copy's ref in triedFile, before Terraform runs a source that is not locked. It does nothing for a local source, or
+// if a stamp vouches for the copy.
 func (c unitCopy) beginTrial() error {
 	if !isDownload(c.top) || c.isVouchedBy(c.readStamp()) {
 		return nil
@@ -25,7 +27,9 @@ func (c unitCopy) beginTrial() error {
 	return fsutil.Write(c.triedFile(), []byte(fsutil.Load(c.path(versionFile))), 0o644)
 }
 
-// endTrial comes before the copy gets its locked package. old is the last stamp.
+// endTrial must be called before the copy gets its locked package. If the copy has run another ref, it has package records note whether the
+// locked commit may be behind that trial: by the clone's history if there is one, and otherwise by asking the server. It then deletes
+// triedFile. old is the last stamp.
 func (c unitCopy) endTrial(ctx context.Context, old unitStamp) (err error) {
 	hasOtherRef := c.isFromGit() && isDownload(c.top) && !c.hasVersion() && !c.isVouchedBy(old)
 	hasHistory := c.downloadedForm() == plain && !fsutil.Exists(c.path(".git/shallow"))
