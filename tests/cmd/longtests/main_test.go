@@ -55,7 +55,7 @@ func TestOrder(t *testing.T) {
 func TestSecondRunContinuesTheFirst(t *testing.T) {
 	testtools.Long(t)
 	enterStandIns(t)
-	o := options{limits: limits{budget: 0, grace: time.Hour, jobs: 2}, hang: time.Hour, results: t.TempDir(), groups: []string{"./a", "./b"}}
+	o := options{budget: 0, grace: time.Hour, jobs: 2, hang: time.Hour, results: t.TempDir(), groups: []string{"./a", "./b"}}
 	expect := func(given string, want map[outcome]string) {
 		t.Helper()
 		o.environ = func() ([]string, error) { return []string{"TEST_GIVEN=" + given}, nil }
