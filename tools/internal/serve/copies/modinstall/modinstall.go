@@ -33,8 +33,8 @@ type Locked struct {
 	Fetch func(stage.RemoteModule) (stage.RemoteModule, error)
 	// ComparesText says that the release of Terraform that runs compares sources as text; see module.ComparesText.
 	ComparesText bool
-	// RewritesSources is the result of the function RewritesSources for the release that runs.
-	RewritesSources bool
+	// SourceForm is the result of SourceFormOf for the release that runs.
+	SourceForm SourceForm
 	// Records has the versions of the directory.
 	Records *records.Reader
 

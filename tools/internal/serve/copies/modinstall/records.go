@@ -59,23 +59,41 @@ func (d *directory) asToolRecords(followed []config.ModuleEntry) []config.Module
 	return all
 }
 
-// RewritesSources reports whether a release is known to resolve the symbolic links in a local source within a remote module, and to record
-// the result. Only recent releases of OpenTofu do. It is false for an unknown version, which is empty.
-func RewritesSources(tool provider.Tool, version string) bool {
+// SourceForm says how a release records a local source within a remote module.
+type SourceForm int
+
+// The values of SourceForm.
+const (
+	UnknownForm  SourceForm = iota // as under tf.local
+	WrittenForm                    // as the module has it
+	ResolvedForm                   // with the links in its path resolved
+)
+
+// SourceFormOf returns the SourceForm of a release. An unknown version is empty. Only four releases of OpenTofu are known to resolve
+// links, and a later 1.12 may or may not.
+func SourceFormOf(tool provider.Tool, version string) SourceForm {
 	isIn := func(constraint string) bool {
 		return pin.Requirement{Kind: pin.Provider, Constraint: constraint}.Allows(version)
 	}
-	return tool == provider.OpenTofu && (isIn("~> 1.12.15") || isIn(">= 1.13.13"))
+	switch {
+	case tool != provider.OpenTofu:
+		return WrittenForm
+	case isIn(">= 1.12.15, <= 1.12.16"), isIn(">= 1.13.13, <= 1.13.14"):
+		return ResolvedForm
+	case version == "", isIn("~> 1.12.17"):
+		return UnknownForm
+	}
+	return WrittenForm
 }
 
 // localSource returns the Source that modules.json must have for the local call r, in the module at parent. That is r.Source, except under
 // OpenTofu if the call is inside an installed module and r.Dir is absolute, as behind an absolute TF_DATA_DIR.
 //
-// There, a release that rewrites sources expects the relative path from parent to r.Dir. With any other Source, plan fails, and init
-// downloads the modules below the call. A rewritten Source that OpenTofu has recorded stays, because its version is unknown under tf.local.
+// There, a release with ResolvedForm expects the relative path from parent to r.Dir. With any other Source, plan fails, and init
+// downloads the modules below the call. With UnknownForm, a resolved Source that OpenTofu has recorded stays.
 func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	isInInstalled := filepath.IsAbs(parent) == filepath.IsAbs(d.spelled) && fsutil.IsWithin(d.spelled, parent)
-	if d.locked.tool != provider.OpenTofu || !filepath.IsAbs(r.Dir) || !isInInstalled {
+	if d.locked.tool != provider.OpenTofu || d.locked.SourceForm == WrittenForm || !filepath.IsAbs(r.Dir) || !isInInstalled {
 		return r.Source
 	}
 	isRewritten := func(old config.ModuleEntry) bool {
@@ -84,7 +102,7 @@ func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	if i := slices.IndexFunc(d.found, isRewritten); i >= 0 {
 		return d.found[i].Source
 	}
-	if !d.locked.RewritesSources {
+	if d.locked.SourceForm == UnknownForm {
 		return r.Source
 	}
 	return config.CleanLocal(fsutil.Relative(fsutil.Absolute(d.root, parent), r.Dir))

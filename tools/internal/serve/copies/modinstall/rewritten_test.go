@@ -30,7 +30,7 @@ func TestLocalSourceBehindALinkedDataDirectory(t *testing.T) {
 		b.write("main.tf", call("m", net, moduleVersion)+call("own", own, ""))
 		b.lock(net + " " + moduleVersion)
 		locked := b.in(".")
-		locked.RewritesSources = modinstall.RewritesSources(b.Tool, release)
+		locked.SourceForm = modinstall.SourceFormOf(b.Tool, release)
 		_, err := locked.Install(t.Context(), modinstall.Command{DataDir: b.dataDir, Line: tfcli.CommandLine{Command: "init"}})
 		b.must(err)
 		records, err := config.ReadRecords(b.path("via/modules/modules.json"))
@@ -47,13 +47,14 @@ func TestLocalSourceBehindALinkedDataDirectory(t *testing.T) {
 			t.Errorf("with OpenTofu %q, every command refreshes", release)
 		}
 	}
-	for _, release := range []string{"", "1.12.14", "1.13.12"} {
+	for _, release := range []string{"", "1.12.14", "1.12.17", "1.13.12", "1.13.15", "1.14.0"} {
 		expect(release, "1.0.0", "./own", written)
 	}
-	for _, release := range []string{"1.12.15", "1.13.13"} {
+	for _, release := range []string{"1.12.15", "1.13.14"} {
 		b.must(os.Remove(b.path("via/modules/modules.json")))
 		expect(release, "1.0.0", "./own", rewritten)
 	}
 	expect("", "1.0.0", "./own", rewritten) // as under tf.local, after the tool has recorded it
 	expect("", "1.1.0", "../live/own", rewritten)
+	expect("1.13.15", "1.1.0", "../live/own", written) // that release would refuse what 1.13.14 has recorded
 }
