@@ -37,18 +37,17 @@ func TestEditsOfABot(t *testing.T) {
 			r.lock("")
 			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0")
 		},
-		"several versions stay until the next upgrade, because prod's may be the oldest": func(r *repository) {
-			r.lockAndCommit("--upgrade=acme/widget:1.1.0 --root=//dev")
+		"two versions stay until the next upgrade, because prod's may be the older": func(r *repository) {
 			r.lockAndCommit("--upgrade=acme/widget:1.2.0 --root=//dev")
 			r.propose("acme/widget 1.3.0", "dev", "prod")
 			r.lockAndCommit("")
-			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.1.0 unused; acme/widget 1.2.0 unused; acme/widget 1.3.0")
+			r.mirrors("acme/widget 1.0.0 unused; acme/widget 1.2.0 unused; acme/widget 1.3.0")
 			r.publish("acme/widget 1.4.0")
 			r.lock("--upgrade=acme/widget:1.4.0")
 			r.mirrors("acme/widget 1.3.0 unused; acme/widget 1.4.0")
 		},
-		"weekly edits leave only the five newest": func(r *repository) {
-			for minor := 1; minor <= 7; minor++ {
+		"weekly edits leave only the two newest": func(r *repository) {
+			for minor := 1; minor <= 4; minor++ {
 				release := fmt.Sprintf("acme/widget 1.%d.0", minor)
 				if minor > 3 {
 					r.publish(release)
@@ -56,8 +55,7 @@ func TestEditsOfABot(t *testing.T) {
 				r.propose(release, "dev", "prod")
 				r.lockAndCommit("")
 			}
-			r.mirrors("acme/widget 1.2.0 unused; acme/widget 1.3.0 unused; acme/widget 1.4.0 unused; acme/widget 1.5.0 unused; " +
-				"acme/widget 1.6.0 unused; acme/widget 1.7.0")
+			r.mirrors("acme/widget 1.2.0 unused; acme/widget 1.3.0 unused; acme/widget 1.4.0")
 		},
 		"it stays although a constraint refuses the edit of one directory": func(r *repository) {
 			r.root("prod", "acme/widget < 1.2")

@@ -99,5 +99,5 @@ func (h sourceHistory) staysUnused(kind Kind, r release) bool {
 }
 
 // maxUnusedAfterEdit is how many unused versions of a source stay after an edit of the records, such as a bot's. Nothing says which
-// versions the edit has replaced, and prod's may be several releases behind dev's. Without a limit, a bundle would grow every week.
-const maxUnusedAfterEdit = 5
+// versions the edit has replaced, which may be dev's and prod's. Each further one would add a package to every bundle.
+const maxUnusedAfterEdit = 2
