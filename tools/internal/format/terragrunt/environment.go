@@ -78,7 +78,28 @@ func (f field) withDefaults(isSafe func(text, masked string) bool) Value {
 }
 
 // source evaluates the source of a terraform, unit or stack block.
-func (f field) source() Value { return f.withDefaults(addsOnlyRevisionAndPath) }
+func (f field) source() Value {
+	v := f.withDefaults(addsOnlyRevisionAndPath)
+	if v.Unknown.Kind == Unsupported && f.scope != nil && !f.failure.IsSet() && f.scope.env == unknownEnv {
+		v.Unknown.IsLogin = hasUnknownLogin(f.textIn(maskedEnv).Text)
+	}
+	return v
+}
+
+// hasUnknownLogin reports whether a masked source has an unknown part before the "@" of its login, or in an argument that may be a token.
+func hasUnknownLogin(masked string) bool {
+	address, query, _ := strings.Cut(masked, "?")
+	login := address[:strings.LastIndex(address, "@")+1]
+	isUnknown := func(text string) bool { return strings.Contains(text, config.UnknownText) }
+	return isUnknown(login) || slices.ContainsFunc(strings.Split(query, "&"), func(argument string) bool {
+		return !isRevision(argument) && isUnknown(argument)
+	})
+}
+
+// isRevision reports whether an argument of a URL, as NAME=VALUE, selects a ref or a version.
+func isRevision(argument string) bool {
+	return strings.HasPrefix(argument, "ref=") || strings.HasPrefix(argument, "version=")
+}
 
 // version evaluates the attribute beside such a source.
 func (f field) version() Value { return f.withDefaults(func(_, _ string) bool { return true }) }
@@ -100,8 +121,7 @@ func addsOnlyRevisionAndPath(source, masked string) bool {
 	_, maskedQuery, _ := strings.Cut(masked, "?")
 	known := strings.Split(maskedQuery, "&")
 	mayBeToken := func(argument string) bool {
-		isRevision := strings.HasPrefix(argument, "ref=") || strings.HasPrefix(argument, "version=")
-		return argument != "" && !isRevision && !slices.Contains(known, argument)
+		return argument != "" && !isRevision(argument) && !slices.Contains(known, argument)
 	}
 	return strings.HasPrefix(masked, address) && !slices.ContainsFunc(strings.Split(query, "&"), mayBeToken)
 }

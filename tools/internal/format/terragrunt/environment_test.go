@@ -103,3 +103,23 @@ func TestDefaultOfGetEnvIsFollowedThroughFunctions(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownLoginIsToldFromOtherUnknownParts(t *testing.T) {
+	for source, want := range map[string]bool{
+		"git::https://job:@X@git.acme.test/net.git?ref=v1": true,
+		"git::https://@X@git.acme.test/net.git":            true,
+		"https://acme.test/net.zip?token=@X":               true,
+		"git::ssh://git@git.acme.test/@X.git?ref=@X":       false,
+		"git::https://@X/net.git":                          false,
+		"@X":                                               false,
+	} {
+		url := `"` + strings.ReplaceAll(source, "@X", `${get_env("X")}`) + `"`
+		for _, expression := range []string{url, "local.url", `"${local.url}"`} {
+			unit := "locals {\nurl = " + url + "\n}\nterraform {\nsource = " + expression + "\n}\n"
+			e, top := evaluatorOf(t, map[string]string{"unit/terragrunt.hcl": unit}, nil)
+			if u, err := e.Unit(filepath.Join(top, "unit")); err != nil || !u.Source.Unknown.IsSet() || u.Source.Unknown.IsLogin != want {
+				t.Errorf("%s as %s: got %+v, %v", source, expression, u.Source, err)
+			}
+		}
+	}
+}

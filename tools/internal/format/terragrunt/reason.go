@@ -10,6 +10,8 @@ type Reason struct {
 	Kind Kind
 	Text string // only for messages, such as get_env("VERSION")
 
+	IsLogin bool // the value is the login in a source's URL, or another argument that may be a token. It must not be committed
+
 	redaction redaction
 }
 

@@ -42,5 +42,5 @@ func (r Reason) Redacted(isOfCheckout func(name string) bool) Reason {
 	case cause == "":
 		cause = "an expression that cannot be evaluated"
 	}
-	return Reason{Kind: r.Kind, Text: r.redaction.start + cause}
+	return Reason{Kind: r.Kind, Text: r.redaction.start + cause, IsLogin: r.IsLogin}
 }

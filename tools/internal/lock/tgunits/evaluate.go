@@ -3,6 +3,7 @@ package tgunits
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -97,7 +98,7 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 	if reason := u.Ambiguity(t.Tool); reason != "" {
 		e.unserved = describe(t, u.Source, reason)
 	}
-	if u.Unread.IsSet() && u.Unread != u.Source.Unknown {
+	if u.Unread.IsSet() && u.Unread.Text != u.Source.Unknown.Text {
 		e.unknown = append(e.unknown, u.Unread.After(d.UnitFile()+": what it includes or generates depends on "))
 	}
 	for _, g := range u.Generated {
@@ -151,7 +152,9 @@ func evaluatedSource(
 	}
 	if source, version, isRemote := u.RemoteSource(); isRemote {
 		if _, err := module.ParseUnitSource(source, t.Tool); err != nil {
-			return config.Unit{}, mistake("cannot be locked: " + err.Error())
+			reason := mistake("cannot be locked: " + err.Error())
+			reason.IsLogin = errors.Is(err, module.ErrCredentials)
+			return config.Unit{}, reason
 		}
 		return config.Unit{Source: source, Version: version}, terragrunt.Reason{}
 	}

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
@@ -24,17 +25,18 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, finding
 	if err != nil {
 		return err
 	}
-	var names, computed, sourceless, generating, unknown, unknownButLocked []string
+	var names, computed, sourceless, generating []string
+	var unknown, unknownButLocked []terragrunt.Reason
 	for _, u := range units {
 		if u.Settings().ListsProviders || u.evaluation.isKnown() {
 			continue
 		}
 		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
 		if u.evaluation != nil && isLocked {
-			unknownButLocked = append(unknownButLocked, textsOf(u.evaluation.unknown)...)
+			unknownButLocked = append(unknownButLocked, u.evaluation.unknown...)
 		} else if u.evaluation != nil {
 			names = append(names, u.Path)
-			unknown = append(unknown, textsOf(u.evaluation.unknown)...)
+			unknown = append(unknown, u.evaluation.unknown...)
 		}
 		if isLocked || u.hasOtherRegistry || !isDeployed(u.Directory, u.file) {
 			continue
@@ -68,8 +70,7 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, finding
 		fmt.Fprintf(&causes, "\n    Generated required_providers: %s", findings.List(generating))
 	}
 	if len(unknown) > 0 {
-		fmt.Fprintf(&causes, "\n  If you can, correct these, or put their values into committed files:%s\n"+
-			"  Terragrunt downloads an unknown remote source itself.", findings.Lines(unknown))
+		causes.WriteString(adviceForUnknown(unknown, findings) + "\n  Terragrunt downloads an unknown remote source itself.")
 	}
 	findings.Warn("Terragrunt units whose providers may be missing from the mirror: %d (%s).%s\n"+
 		"  If a unit cannot be read, add each of its providers to %s as a plain string, \"NAMESPACE/TYPE:CONSTRAINT\".\n"+
@@ -81,13 +82,32 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, finding
 	return nil
 }
 
+// adviceForUnknown lists the parts of units that cannot be locked, below their cures. Each line begins with a line break.
+func adviceForUnknown(reasons []terragrunt.Reason, findings *buildtree.Findings) (advice string) {
+	var logins, values []string
+	for _, reason := range reasons {
+		if reason.IsLogin {
+			logins = append(logins, reason.Text)
+		} else {
+			values = append(values, reason.Text)
+		}
+	}
+	if len(logins) > 0 {
+		advice += "\n  Remove the login or token from these URLs. " + module.OwnCredentials + ":" + findings.Lines(logins)
+	}
+	if len(values) > 0 {
+		advice += "\n  If you can, correct these, or put their values into committed files, unless they are secret:" + findings.Lines(values)
+	}
+	return advice
+}
+
 // warnOfUnknownButLocked names what is unknown in the units whose committed lock files tell their providers.
-func warnOfUnknownButLocked(reasons []string, findings *buildtree.Findings) {
+func warnOfUnknownButLocked(reasons []terragrunt.Reason, findings *buildtree.Findings) {
 	if len(reasons) > 0 {
-		findings.Warn("the providers of some Terragrunt units are locked already, from their committed %s, but these parts are not:%s\n"+
-			"  Terragrunt downloads such a source unverified. To lock these parts, write their values in committed files.\n"+
+		findings.Warn("the providers of some Terragrunt units are locked already, from their committed %s, but other parts are not.\n"+
+			"  Terragrunt downloads such a source unverified.%s\n"+
 			"  Or end this warning "+listingOfUnits+":\n    # %s %s",
-			buildtree.DependencyLock, findings.Lines(reasons), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
+			buildtree.DependencyLock, adviceForUnknown(reasons, findings), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
 	}
 }
 
