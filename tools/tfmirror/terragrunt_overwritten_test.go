@@ -86,7 +86,7 @@ func TestIgnoredLockDecidesForAFileThatMayBeOverwritten(t *testing.T) {
 			w.write("skips/.terraform.lock.hcl", unitLock("widget", "1.0.0")+unitLock("gadget", "1.0.0"))
 			w.commit()
 			w.publish("widget", "3.0.0")
-			w.relock()
+			w.relock("--installed=keep")
 			w.expectUnit("overwrites", "", "2.0.0")
 			w.expectUnit("skips", "~> 1.0", "1.0.0")
 			w.expectMentions(w.read("providers.json"), map[string]int{`acme/gadget"`: 1, "unpublished": 0})

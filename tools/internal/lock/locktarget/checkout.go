@@ -29,6 +29,7 @@ type Options struct {
 	Unabridged bool             // warnings print their lists in full
 	Prune      bool             // drop the providers that are kept only for a state
 	Deleted    []string         // the values of --deleted; see pin.Input
+	Installed  Installed
 	Moves      []moved.Move
 	DryRun     bool   // do everything except write
 	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil

@@ -187,7 +187,11 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 	}
 	g.input.OfAbsent = g.blocksOfAbsent(ctx)
 	g.input.Consumers, g.input.Now = g.scope.consumers, pin.NewState(files, pin.EntriesOf(request, g.facts))
-	g.input.Installed = installedModules(ctx, g)
+	if co.Installed == IgnoreInstalled && !g.input.HandWritten {
+		g.input = g.input.WithoutInstalled()
+	} else {
+		g.input.Installed = installedModules(ctx, g)
+	}
 
 	if g.input.Merge, err = g.pastRecords(g.scope.consumers, files.Book).Merge(ctx); err != nil {
 		g.warnings = append(g.warnings, err.Error())

@@ -43,7 +43,7 @@ func installedModules(ctx context.Context, g gathered) map[string][]pin.Installe
 	// A module in a unit's directory runs in Terragrunt's copy, so only the unit is searched.
 	unlocked = slices.DeleteFunc(unlocked, func(c *pin.Consumer) bool { return hasUnit[c.LockDir()] && !c.IsUnit() })
 	found := parallel.Map(runtime.GOMAXPROCS(0), unlocked, func(c *pin.Consumer) []pin.InstalledModule {
-		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Verify.DataDir), g.Verify.Request.Tool)
+		return readInstalled(ctx, lastModulesDir(workingDirs(g, c), g.Verify.DataDir), c.Config, g.Verify.Request.Tool)
 	})
 	byDir := map[string][]pin.InstalledModule{}
 	for i, c := range unlocked {
@@ -143,8 +143,8 @@ func lastModulesDir(dirs []string, dataDir string) (last string) {
 // readInstalled returns the remote modules that the modules.json in dir lists, with their versions or commits.
 //
 // It omits the copies that our wrapper has installed, because without a record the wrapper could only guess their versions. A copy that has
-// replaced plain init's download counts, if it has the same version or commit.
-func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []pin.InstalledModule) {
+// replaced plain init's download counts, if it has the same version or commit. read is the configuration of the directory.
+func readInstalled(ctx context.Context, dir string, read *config.Directory, tool provider.Tool) (all []pin.InstalledModule) {
 	if dir == "" {
 		return nil
 	}
@@ -154,13 +154,13 @@ func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []p
 		IsAdopted       bool `json:"adopted"`
 	}
 	fsutil.LoadJSON(filepath.Join(dir, config.StampsFile), &stamps)
-	for _, e := range entries {
+	for _, e := range withoutReplacedLocal(entries, read) {
 		source, err := module.ParseSource(e.Source, tool)
 		stamp := stamps[e.Key]
 		if err != nil || config.IsLocal(e.Source) || !filepath.IsLocal(e.Key) || stamp.Content != "" && !stamp.IsAdopted {
 			continue
 		}
-		m := pin.InstalledModule{Address: "module." + strings.ReplaceAll(e.Key, ".", ".module."), Source: source.Package}
+		m := pin.InstalledModule{Address: "module." + strings.ReplaceAll(e.Key, ".", ".module."), Source: source.Package, Subdir: source.Subdir}
 		if source.IsRegistry() {
 			version, err := provider.ParseVersion(e.Version)
 			if err != nil {
@@ -176,6 +176,20 @@ func readInstalled(ctx context.Context, dir string, tool provider.Tool) (all []p
 		all = append(all, m)
 	}
 	return all
+}
+
+// withoutReplacedLocal omits the entries below each local call that had another source at the last init, since the next one installs them
+// anew. Package pin does the same for remote calls, whose versions it knows.
+func withoutReplacedLocal(entries []config.ModuleEntry, read *config.Directory) []config.ModuleEntry {
+	for _, call := range slices.Concat(read.Local, read.InSource) {
+		isReplaced := func(e config.ModuleEntry) bool {
+			return e.Key == call.Key && path.Clean(e.Source) != path.Clean(call.Source)
+		}
+		if call.Key != "" && slices.ContainsFunc(entries, isReplaced) {
+			entries = slices.DeleteFunc(entries, func(e config.ModuleEntry) bool { return strings.HasPrefix(e.Key, call.Key+".") })
+		}
+	}
+	return entries
 }
 
 // clonedCommit returns the commit that the Git clone in dir has checked out, or "" if dir is not a clone.

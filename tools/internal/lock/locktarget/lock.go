@@ -83,7 +83,7 @@ func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 		return nil, err
 	}
 
-	if err := checkWritable(ctx, g, result.final); err != nil {
+	if err := checkWritable(ctx, g, catalog, result.final); err != nil {
 		return nil, err
 	}
 

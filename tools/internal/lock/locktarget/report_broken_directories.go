@@ -41,17 +41,17 @@ func brokenConsumers(g gathered, catalog *pin.Catalog, c, final choice, rows []v
 // tell whether anything was locked before, since a failed run locks what it can.
 func lockInHead(ctx context.Context, g gathered) *pin.State {
 	head, err := g.pastRecords(g.scope.consumers, g.input.Now.Book).At(ctx, "HEAD")
-	if err != nil { // there may be no commit
+	if err != nil || !hasLocked(g, head) { // there may be no commit
 		return nil
 	}
-	listsVersions := slices.ContainsFunc(slices.Collect(maps.Values(head.Lists)), pin.Lists.HasVersions)
-	switch {
-	case head.MirrorJSON.IsGenerated(), listsVersions, head.IsCorrupt:
-		return head
-	case g.input.HandWritten && len(head.Lists) > 0: // a rule without versions gets those of the list in MODULE.bazel
-		return head
-	}
-	return nil
+	return head
+}
+
+// hasLocked reports whether a commit has locked any version, in any format.
+func hasLocked(g gathered, commit *pin.State) bool {
+	listsVersions := slices.ContainsFunc(slices.Collect(maps.Values(commit.Lists)), pin.Lists.HasVersions)
+	followsHandWritten := g.input.HandWritten && len(commit.Lists) > 0 // a rule without versions gets those of the list in MODULE.bazel
+	return commit.MirrorJSON.IsGenerated() || len(commit.Book) > 0 || listsVersions || commit.IsCorrupt || followsHandWritten
 }
 
 // notLockedInHead returns the consumers that the last commit has not locked, for which an exclusion is safe to offer. After a typo in prod,

@@ -72,7 +72,7 @@ func Sync(ctx context.Context, optional buildfiles.Targets, o SyncOptions) (*Rep
 			return nil, err
 		}
 	}
-	if err := checkWritable(ctx, g, c); err != nil {
+	if err := checkWritable(ctx, g, catalog, c); err != nil {
 		return nil, err
 	}
 	report.Exclusions = exclusions(g, notLockedInHead(ctx, g, brokenConsumers(g, catalog, asked, c, verified.Rows)), buildtree.Fixture)

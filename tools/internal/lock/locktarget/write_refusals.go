@@ -27,9 +27,9 @@ var (
 )
 
 // checkWritable fails if writing a choice would lose versions: because the former format cannot be converted, a file with versions was
-// deleted, Git ignores a new locked.tfversions, or a .terraform.lock.hcl would overrule an edited block. It does nothing in a check, or
-// without mirror_json.
-func checkWritable(ctx context.Context, g gathered, c choice) error {
+// deleted, Git ignores a new locked.tfversions, or a .terraform.lock.hcl would overrule an edited block. It also fails if the first lock
+// would have to guess. It does nothing in a check, or without mirror_json.
+func checkWritable(ctx context.Context, g gathered, catalog *pin.Catalog, c choice) error {
 	if !g.writes || g.isHandWritten() {
 		return nil
 	}
@@ -39,8 +39,10 @@ func checkWritable(ctx context.Context, g gathered, c choice) error {
 			return err
 		}
 	}
-	_, err := c.plan.OverruledBlocks()
-	return err
+	if _, err := c.plan.OverruledBlocks(); err != nil {
+		return err
+	}
+	return checkFirstLock(ctx, g, catalog, c)
 }
 
 // checkConvertible fails if a mirror_json in the former format names a directory that is not checked out or cannot be read. Only a

@@ -1,11 +1,14 @@
 package pin
 
 import (
+	"maps"
+	"path"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -16,6 +19,7 @@ import (
 type InstalledModule struct {
 	Address string // such as module.app.module.net
 	Source  string // the normalized source, without a subdirectory
+	Subdir  string
 	Version string // or the commit of a Git ref that may move. Empty if unknown: of several copies, init clones only the first
 }
 
@@ -36,25 +40,67 @@ func (c *Consumer) addressesOf(call config.RemoteCall) []string {
 	return addresses
 }
 
-// isBelow reports whether a module address is inside the module at parent. An empty parent is the source of a unit, which contains every
-// address.
-func isBelow(address, parent string) bool {
-	return parent == "" || strings.HasPrefix(address, parent+".")
-}
+// isBelow reports whether a module address is inside the module at parent.
+func isBelow(address, parent string) bool { return strings.HasPrefix(address, parent+".") }
 
-// installedFor returns the copies of the package source that init may have installed for a call. A direct call matches by its address. A
-// nested call matches every copy below the module block that leads to it, because facts do not name the calls in a remote module.
+// installedFor returns the copies of the package source that init may have installed for a call. A direct call matches by its address.
+//
+// Facts do not name the calls in a remote module, so a nested call matches every copy below a copy of its parent. That must be a copy which
+// init would keep: once it replaces a module, it also installs all nested modules anew. The source of a unit contains every address.
 func (in Input) installedFor(c *Consumer, call config.RemoteCall, source string) []InstalledModule {
 	all := filter(in.Installed[c.LockDir()], func(m InstalledModule) bool { return m.Source == source })
-	if len(all) == 0 {
+	switch {
+	case len(all) == 0:
 		return nil
+	case !call.IsNested:
+		addresses := c.addressesOf(call)
+		return filter(all, func(m InstalledModule) bool { return slices.Contains(addresses, m.Address) })
+	case call.Parent.IsUnitSource():
+		return all
 	}
-	addresses := c.addressesOf(call)
+	parents := in.keptByInit(c, *call.Parent)
 	return filter(all, func(m InstalledModule) bool {
-		return slices.ContainsFunc(addresses, func(address string) bool {
-			return call.IsNested && isBelow(m.Address, address) || !call.IsNested && m.Address == address
-		})
+		return slices.ContainsFunc(parents, func(parent InstalledModule) bool { return isBelow(m.Address, parent.Address) })
 	})
+}
+
+// keptByInit returns the installed copies of a call that init would not replace, because they have its source and an allowed version.
+func (in Input) keptByInit(c *Consumer, call config.RemoteCall) []InstalledModule {
+	source, r := sourceOf(sourceQuestion{call.Source, in.Now.Tool}), ParseModule(call.Source, call.Version, in.Now.Tool)
+	return filter(in.installedFor(c, call, source.Package), func(m InstalledModule) bool {
+		return path.Clean(m.Subdir) == path.Clean(source.Subdir) && (r.Source == "" || r.Allows(m.Version))
+	})
+}
+
+// withoutStaleModules returns Input.Installed without the directories whose installed modules cannot be the deployed ones, because they
+// contradict the configuration or the committed .terraform.lock.hcl. For example, a laptop has net 1.0.0, which requires aws ~> 5.0, and a
+// colleague has since committed aws 6.0.0. Keeping net would downgrade aws, or fail.
+func (c chooser) withoutStaleModules() map[string][]InstalledModule {
+	current := maps.Clone(c.Installed)
+	for _, consumer := range filter(c.Consumers, (*Consumer).hasConfig) {
+		isStale := func(call config.RemoteCall) bool {
+			return (consumer.IsContradicted() || consumer.rejectsCommitted(call)) && c.keepsInstalled(consumer, call)
+		}
+		if dir := consumer.LockDir(); len(current[dir]) > 0 && slices.ContainsFunc(consumer.Config.Calls, isStale) {
+			debuglog.Print("the installed modules are ignored", "directory", dir, "because", "they contradict its providers")
+			delete(current, dir)
+		}
+	}
+	return current
+}
+
+// rejectsCommitted reports whether a called module excludes a provider version in the consumer's committed .terraform.lock.hcl.
+func (c *Consumer) rejectsCommitted(call config.RemoteCall) bool {
+	isRejected := func(source string) bool { return rejects(call, source, c.Config.Locked[source]) }
+	return !c.Directory().DependencyLock.IsUntracked && xslices.Any(maps.Keys(c.Config.Locked), isRejected)
+}
+
+// keepsInstalled reports whether a call gets the version or commit that init has installed.
+func (c chooser) keepsInstalled(consumer *Consumer, call config.RemoteCall) bool {
+	if branch := branchOf(call.Source, c.Now.Tool); branch != "" {
+		return c.chosenCommit(consumer, branch).isInstalled
+	}
+	return c.chooseCall(consumer, call).IsInstalled()
 }
 
 // InstalledVersions returns the versions that init has installed for the call of a use, whether or not its constraint allows them. The
@@ -81,8 +127,7 @@ func (in Input) InstalledCommits(c *Consumer, ref string) (commits []string) {
 		return nil
 	}
 	for _, call := range filter(c.callsInDirectory(), func(call config.RemoteCall) bool { return !call.IsNested }) {
-		inside := call
-		inside.IsNested = true
+		inside := config.RemoteCall{IsNested: true, Parent: &call}
 		for _, m := range slices.Concat(in.installedFor(c, call, ref), in.installedFor(c, inside, ref)) {
 			commits = append(commits, without(only(m.Version), commits)...)
 		}

@@ -1,11 +1,13 @@
 package pin_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // install gives a directory the modules of a plain init, each as "KEY=SOURCE VERSION". The key net.subnet is a call inside net.
@@ -64,6 +66,22 @@ func TestInstalledVersions(t *testing.T) {
 			r.root("new", "acme/wrap/aws ~> 1.0")
 			r.install("new", "acme/wrap/aws 1.0.0; wrap.net=acme/net/aws 1.1.0")
 			gets(r, "acme/net/aws 1.1.0; acme/wrap/aws 1.0.0")
+		},
+		"nothing below a call that init would replace counts": func(r *repository) {
+			r.publish("acme/wrap/aws 1.0.0 requires "+anyNet, "acme/wrap/aws 1.1.0 requires "+anyNet)
+			r.root("new", "acme/wrap/aws 1.1.0")
+			r.install("new", "acme/wrap/aws 1.0.0; wrap.net=acme/net/aws 1.1.0")
+			gets(r, "acme/net/aws 1.0.0; acme/wrap/aws 1.1.0")
+		},
+		"nor below a call that has another source": func(r *repository) {
+			r.publish("acme/wrap/aws 1.0.0 requires " + anyNet)
+			r.root("new", "acme/wrap/aws 1.0.0")
+			r.install("new", "wrap=acme/former/aws 1.0.0; wrap.net=acme/net/aws 1.1.0")
+			gets(r, "acme/net/aws 1.0.0; acme/wrap/aws 1.0.0")
+		},
+		"--installed=ignore selects what a fresh checkout gets": func(r *repository) {
+			r.lock("--installed=ignore")
+			r.has("new", "acme/net/aws 1.0.0")
 		},
 		"two calls of a local module share a block, and so the newer version": func(r *repository) {
 			r.library("library", anyNet)
@@ -124,4 +142,99 @@ func TestInstalledCommits(t *testing.T) {
 			r.hasCommits("new untried; dev tried; prod old")
 		},
 	}.run(t, withDevAheadOnABranch)
+}
+
+// The newest release of acme/cap/aws has lifted the upper bound of the installed one.
+func TestStaleInstalledModules(t *testing.T) {
+	const calls = "; acme/cap/aws ~> 1.0; acme/net/aws ~> 1.0"
+	const asInstalled, asFresh = "acme/cap/aws 1.0.0; acme/net/aws 1.0.0; ", "acme/cap/aws 1.0.1; acme/net/aws 1.1.0; "
+	gets := func(r *repository, constraint, want string) {
+		r.Helper()
+		r.root("prod", "acme/widget "+constraint+calls)
+		r.install("prod", "acme/cap/aws 1.0.0; acme/net/aws 1.0.0")
+		r.lock("")
+		r.has("prod", want)
+		r.has("other", "acme/own/aws 1.0.0")
+	}
+	stories{
+		"they contradict the committed .terraform.lock.hcl": func(r *repository) {
+			r.trackedLockFile("prod", "acme/widget 2.0.0")
+			gets(r, ">= 1.0", asFresh+"acme/widget 2.0.0")
+			r.hasLockFile("prod", "acme/widget 2.0.0")
+		},
+		"they contradict the configuration": func(r *repository) { gets(r, ">= 2.0", asFresh+"acme/widget 2.0.0") },
+		"they agree with the committed file": func(r *repository) {
+			r.trackedLockFile("prod", "acme/widget 1.0.0")
+			gets(r, ">= 1.0", asInstalled+"acme/widget 1.0.0")
+		},
+		"only the configuration contradicts that file": func(r *repository) {
+			r.trackedLockFile("prod", "acme/widget 1.0.0")
+			gets(r, ">= 1.1", asInstalled+"acme/widget 1.1.0")
+		},
+	}.run(t, func(r *repository) {
+		r.publish("acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 2.0.0", "acme/net/aws 1.0.0", "acme/net/aws 1.1.0",
+			"acme/cap/aws 1.0.0 requires acme/widget ~> 1.0", "acme/cap/aws 1.0.1 requires acme/widget >= 1.0",
+			"acme/own/aws 1.0.0", "acme/own/aws 1.1.0")
+		r.root("other", "acme/own/aws ~> 1.0")
+		r.install("other", "acme/own/aws 1.0.0")
+	})
+}
+
+func TestInstalledDifferences(t *testing.T) {
+	const anyNet, anyWidget = "acme/net/aws ~> 1.0", "acme/widget ~> 1.0"
+	// differs expects the differences of prod, each as "INSTALLED FRESH". With --installed=ignore, prod must get the fresh versions.
+	differs := func(r *repository, fresh string, want ...string) {
+		r.Helper()
+		in := r.gather(options{})
+		catalog := r.newCatalog(in)
+		res, err := r.choose(in, catalog, options{})
+		r.must(err)
+		facts := len(catalog.Facts)
+		all, err := catalog.InstalledDifferences(r.Context(), res.plan, func(c *pin.Consumer) bool { return c.Dir != "uncommitted" })
+		r.must(err)
+		got := xslices.Map(all, func(d pin.InstalledDifference) string { return d.Installed + " " + d.Fresh })
+		if !slices.Equal(got, want) || len(catalog.Facts) != facts {
+			r.Errorf("got %q and %d new facts, want %q and none", got, len(catalog.Facts)-facts, want)
+		}
+		r.lock("--installed=ignore")
+		r.has("prod", fresh)
+	}
+	stories{
+		"a module": func(r *repository) {
+			r.root("prod", anyNet)
+			r.install("prod", "acme/net/aws 1.0.0")
+			differs(r, "acme/net/aws 1.1.0", "1.0.0 1.1.0")
+		},
+		"a provider": func(r *repository) {
+			r.root("prod", anyWidget)
+			r.untrackedLockFile("prod", "acme/widget 1.0.0")
+			differs(r, "acme/widget 1.1.0", "1.0.0 1.1.0")
+		},
+		"a call beside an exact one": func(r *repository) {
+			r.root("prod", "a="+anyNet+"; b=acme/net/aws 1.0.0")
+			r.install("prod", "a=acme/net/aws 1.0.0; b=acme/net/aws 1.0.0")
+			differs(r, "acme/net/aws 1.0.0; acme/net/aws 1.1.0", "1.0.0 1.1.0")
+		},
+		"a module below an exact one": func(r *repository) {
+			r.publish("acme/wrap/aws 1.0.0 requires " + anyNet)
+			r.root("prod", "acme/wrap/aws 1.0.0")
+			r.install("prod", "acme/wrap/aws 1.0.0; wrap.net=acme/net/aws 1.0.0")
+			differs(r, "acme/net/aws 1.1.0; acme/wrap/aws 1.0.0", "1.0.0 1.1.0")
+		},
+		"the newest are installed": func(r *repository) {
+			r.root("prod", anyNet+"; "+anyWidget)
+			r.install("prod", "acme/net/aws 1.1.0")
+			r.untrackedLockFile("prod", "acme/widget 1.1.0")
+			differs(r, "acme/net/aws 1.1.0; acme/widget 1.1.0")
+		},
+		"a committed .terraform.lock.hcl is in every checkout": func(r *repository) {
+			r.root("prod", anyWidget)
+			r.trackedLockFile("prod", "acme/widget 1.0.0")
+			differs(r, "acme/widget 1.0.0")
+		},
+	}.run(t, func(r *repository) {
+		r.publish("acme/widget 1.0.0", "acme/widget 1.1.0", "acme/net/aws 1.0.0", "acme/net/aws 1.1.0")
+		r.root("uncommitted", anyNet)
+		r.install("uncommitted", "acme/net/aws 1.0.0")
+	})
 }

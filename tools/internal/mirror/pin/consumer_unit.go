@@ -204,11 +204,11 @@ func (c *Consumer) isEvaluated() bool { return c.Unit != nil && c.Unit.IsEvaluat
 // lockedInSource returns a provider's version in the .terraform.lock.hcl of a unit's source, or nil. Terragrunt runs that version while the
 // unit has no such file of its own. The module in the unit's directory gets the same result. If a generated unit has a leftover file, that
 // file is read instead.
-func (c *Consumer) lockedInSource(use Use) []string {
+func (in Input) lockedInSource(c *Consumer, use Use) []string {
 	if !c.IsUnit() && c.peer != nil {
 		c = c.peer
 	}
-	if c.Unit != nil && len(c.Unit.Leftover) > 0 {
+	if c.Unit != nil && len(c.Unit.Leftover) > 0 && !in.ignoresUntracked {
 		return only(c.Unit.Leftover[use.Source])
 	}
 	return only(cmp.Or(c.DependencyLock.InSource[use.Source], c.Config.LockedInSource[use.Source]))

@@ -21,6 +21,7 @@ type options struct {
 	deleted []string
 	prune   bool
 	refresh bool
+	isFresh bool // --installed=ignore
 }
 
 // parseFlags reads flags of //:providers_lock, which are separated by spaces. Sources and commits have their short names.
@@ -46,6 +47,8 @@ func (r *repository) parseFlags(flags string) (o options) {
 			o.moved = append(o.moved, moved.Move{From: from, To: to})
 		case name == "--deleted":
 			o.deleted = append(o.deleted, value)
+		case flag == "--installed=ignore":
+			o.isFresh = true
 		case flag == "--prune":
 			o.prune = true
 		case flag == "--refresh":
@@ -81,7 +84,9 @@ func (r *repository) gather(o options) pin.Input {
 		Upgrade: o.upgrade, Manifest: manifest, HasFacts: true, HandWritten: r.isHandWritten, Absent: r.absent, Deleted: o.deleted,
 		Merge: r.currentMerge(moves, files.Book), Gone: r.gone(files.Book), Units: map[string]bool{},
 	}
-	in.Installed = r.installedModules(in.Now)
+	if in.Installed = r.installedModules(in.Now); o.isFresh {
+		in = in.WithoutInstalled()
+	}
 	for _, c := range consumers {
 		if c.IsUnit() {
 			in.Units[c.LockDir()] = true
