@@ -88,7 +88,7 @@ func TestPipeline(t *testing.T) {
 	p.checkCopiedScripts()
 
 	writePipeline(t, p.ws.Dir, manualsScripts)
-	p.applyBlock(block{markdown: "```diff\n" + blockUnder(t, pipelinePage, "Pass a variable file", "diff") + "```"})
+	p.replace("ci/plan", "pipefail\n", "pipefail\nexport TF_CLI_ARGS_plan=\"-var-file='$PWD/live/common.tfvars'\"\n")
 	p.write("live/common.tfvars", "region = \"north\"\n")
 	p.write("live/network/main.tf", p.states.backend("network")+"variable \"region\" {}\n"+outputs("var.region")+
 		fmt.Sprintf(packsFunction, "../../.build/fn.zip"))
@@ -258,7 +258,7 @@ func gitLabJobs(t *testing.T) map[string]string {
 		Before []string `yaml:"before_script"`
 		Script []string
 	}
-	if err := yaml.Unmarshal([]byte(blockUnder(t, pipelinePage, "Run it on GitLab", "yaml")), &file); err != nil {
+	if err := yaml.Unmarshal(readFile(t, moduleDir, "tests/e2e/testdata/copied-scripts/gitlab.yaml"), &file); err != nil {
 		t.Fatal(err)
 	}
 	jobs := map[string]string{}

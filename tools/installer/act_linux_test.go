@@ -23,7 +23,7 @@ func TestWorkflowsWithAct(t *testing.T) {
 			return string(text)
 		}
 		single, matrix := read("testdata/copied-validate.yaml"), read("testdata/copied-matrix.yaml")
-		pipeline := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read("../../docs/integrations/github-actions.md"))[1]
+		pipeline := read("../../tests/e2e/testdata/copied-scripts/github.yaml")
 		f.write(f.top+"/repository", files{
 			"ci/plan":                       "#!/bin/bash\necho plan $1 >>$FORGE/events\n[[ -z $PLAN_KEY ]] || echo $PLAN_KEY >plans.enc\n",
 			"ci/apply":                      "#!/bin/bash\necho apply $(<plans.enc) $PLAN_KEY >>$FORGE/events\nexit $APPLY_CODE\n",
