@@ -42,7 +42,7 @@ func (c layoutCell) adoptAndUpgrade() {
 		c.passes(".", "cp", "-R", c.dir+"/.", earlier.dir)
 	}
 	earlier.expectEarlierLockToPass()
-	c.lockAndCommit(newSigner)
+	c.lockAndCommit(newSigner, "--installed=keep")
 	for _, p := range c.index().Packages {
 		if p.Source == sourceNamed("demo") && p.Version != first["demo"] {
 			c.Errorf("everybody downloads demo %s, which is not deployed", p.Version)
