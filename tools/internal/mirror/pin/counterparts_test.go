@@ -10,7 +10,7 @@ func TestClosestCounterparts(t *testing.T) {
 	for name, c := range map[string]struct{ prod, want, others string }{
 		"a region":                  {"prod/eu/app", "dev/eu/app", "dev/us/app dev/eu/db"},
 		"a region that dev lacks":   {"prod/us/app", "dev/eu/app", "dev/eu/db"},
-		"a region only in prod":     {"prod/eu/app", "dev/app", "dev/db dev/eu/cache"},
+		"a region only in prod":     {"prod/eu/app", "dev/app", "dev/db dev/us/cache"},
 		"a region last":             {"shop/dns/us", "shop-staging/dns/us", "shop-staging/iam/us"},
 		"an account's name":         {"accounts/shop-prod/logs", "accounts/shop-staging/logs", "accounts/blog-staging/logs"},
 		"an account's number":       {"111111111111/eu/app", "222222222222/eu/app", "222222222222/us/app 222222222222/eu/db"},
@@ -26,8 +26,9 @@ func TestClosestCounterparts(t *testing.T) {
 		"tie: two other regions":     {"prod/ap/app", "dev/eu/app dev/us/app", "dev/eu/db"},
 		"tie: the environment twice": {"prod/prod-api", "dev/dev-api dev/dev-db", ""},
 
-		// A person would choose app/dev/us. Nothing tells that the last name is a region here, and a service in prod/eu/app.
-		"limit: the same name wins": {"app/prod/eu", "db/dev/eu", "app/dev/us"},
+		// Nothing tells that the last name is a region in the first, and a service in the second.
+		"tie: a region last":  {"app/prod/eu", "db/dev/eu app/dev/us", "db/dev/us"},
+		"tie: a service last": {"prod/eu/app", "dev/us/app dev/eu/db", "dev/us/db"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var candidates []*counterpart

@@ -184,7 +184,7 @@ func TestPromotionsFollowTheClosestPath(t *testing.T) {
 	for _, c := range []struct{ prod, twin, lagging string }{
 		{"app/prod", "app/dev", "db/dev"},
 		{"prod/eu/app", "dev/eu/app", "dev/us/app"},
-		{"prod/eu/app", "dev/us/app", "dev/eu/db"},
+		{"prod/eu/app", "dev/us/app", "dev/us/db"},
 		{"app/prod/eu", "app/dev", "db/dev"},
 		{"app/prod-eu", "app/dev-eu", "app/dev-us"},
 		{"shop-prod/dns", "shop-dev/dns", "blog-dev/dns"},
@@ -201,6 +201,17 @@ func TestPromotionsFollowTheClosestPath(t *testing.T) {
 			r.hasWidgets(c.prod + " 1.2.0; " + c.lagging + " 1.1.0")
 			r.notTaken()
 		}
+	}
+	table["app/prod/eu gets nothing newer than app/dev/us has"] = func(r *repository) {
+		r.publish("acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 1.2.0")
+		for dir, version := range map[string]string{"app/prod/eu": "1.0.0", "app/dev/us": "1.1.0", "db/dev/eu": "1.2.0"} {
+			r.root(dir, widget)
+			r.untrackedLockFile(dir, "acme/widget "+version)
+		}
+		r.lock("")
+		r.lock("--upgrade --root=//app/prod/eu --like=//app/dev/us --like=//db/dev/eu")
+		r.hasWidgets("app/prod/eu 1.1.0")
+		r.notTaken("app/prod/eu: acme/widget 1.2.0")
 	}
 	table.run(t)
 }
