@@ -14,10 +14,10 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// The lock target changes the top-level versions file, creates that of live, and deletes that of unused.
+// The lock target changes the top-level versions file, creates that of live, and deletes that of unused. --edit changes the code of live.
 const (
-	written = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel live/locked.tfversions locked.tfversions " +
-		"providers.json tf_inventory.json"
+	written = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel live/locked.tfversions live/main.tf " +
+		"live/main.tofu live/terragrunt.hcl locked.tfversions providers.json tf_inventory.json"
 	deleted   = "unused/locked.tfversions"
 	generated = written + " " + deleted
 )
@@ -63,7 +63,7 @@ func runTwice(t *testing.T, event, report string) string {
 		for run in 1 2; do
 			git clone -q origin resolve$run
 			git clone -q origin commit$run
-			(cd resolve$run; mkdir -p live; echo a | tee `+written+` live/main.tf; rm -f `+deleted+`; `+save+`)
+			(cd resolve$run; mkdir -p live; echo a | tee `+written+` live/deploy.sh; rm -f `+deleted+`; `+save+`)
 			printf 'run %s\nwrote /a\n~~~\r@all\n' $run > lock.txt
 			(cd commit$run; export GIT_AUTHOR_DATE=2026-01-0${run}T00:00:00; `+commit+`)
 		done >&2
@@ -126,7 +126,7 @@ func TestScheduledUpgradeWithFailure(t *testing.T) {
 			scriptWith(t, "--upgrade"), scriptWith(t, "$CODE"))
 		cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
 		cmd.Dir = t.TempDir()
-		writeTflock(t, cmd.Dir, fmt.Sprintf("#!/bin/sh\nexit %d\n", code))
+		writeTflock(t, cmd.Dir, fmt.Sprintf("#!/bin/sh\ntest \"$*\" = '--upgrade --edit' && exit %d\nexit 9\n", code))
 		if out, err := cmd.Output(); string(out) != want || cmd.ProcessState.ExitCode() != code {
 			t.Errorf("exit code %d: got %q, %v; want %q", code, out, err, want)
 		}
