@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,8 @@ var (
 	editedPromotionSeed = flag.Uint64("edited-promotion-seed", 1, "the seed of the first")
 )
 
-// TestEditedPromotions promotes services with random ranges, exact versions, tags, commits and branches.
+// TestEditedPromotions promotes services with random ranges, exact versions, tags, commits and branches. Nothing in dev
+// corresponds to prod/legacy.
 func TestEditedPromotions(t *testing.T) {
 	t.Parallel()
 	for seed := *editedPromotionSeed; seed < *editedPromotionSeed+uint64(*editedPromotions); seed++ {
@@ -29,8 +31,12 @@ func TestEditedPromotions(t *testing.T) {
 			w.generateEnvironments(rand.New(rand.NewPCG(seed, 0)), services)
 			before := w.files()
 
+			preview := w.lock(0, append(promoteWithEdits, "--json", "--dry-run")...)
+			w.expectSame("files after a dry run", before, w.files())
+			w.expectSame("the report of the real run", preview, w.lock(0, append(promoteWithEdits, "--json")...))
 			var report locktarget.LockJSON
-			w.must(json.Unmarshal([]byte(w.lock(0, append(promoteWithEdits, "--json")...)), &report))
+			w.must(json.Unmarshal([]byte(preview), &report))
+			w.expectNoMajorEdit("prod/legacy", report)
 			t.Logf("%d edits, %d not taken", len(report.Edits), len(report.HeldBack))
 			for _, service := range services {
 				w.expectEqualOrListed(service, report.HeldBack)
@@ -61,13 +67,26 @@ func (w *gitTeam) generateEnvironments(random *rand.Rand, services []string) {
 		w.publish("subnet", version)
 	}
 	w.write("library/main.tf", needs("subnet", "1.0.0"))
+	generate := func(dir string) {
+		ref := pick("v1.0.0", "v1.0.0", "v1.1.0", "v2.0.0", "main", w.first)
+		shared := pick(moduletest.Call("subnet", sourceNamed("subnet"), constraint()), moduletest.Call("library", "../../library", ""))
+		w.write(dir+"/main.tf",
+			needs("widget", constraint(), "net", constraint())+moduletest.Call("shared", sourceAt(ref), "")+shared+localBackend)
+	}
 	for _, service := range services {
 		for _, env := range []string{"dev", "prod", "staging"} {
-			ref := pick("v1.0.0", "v1.0.0", "v1.1.0", "v2.0.0", "main", w.first)
-			shared := pick(moduletest.Call("subnet", sourceNamed("subnet"), constraint()), moduletest.Call("library", "../../library", ""))
-			w.write(env+"/"+service+"/main.tf",
-				needs("widget", constraint(), "net", constraint())+moduletest.Call("shared", sourceAt(ref), "")+shared+localBackend)
+			generate(env + "/" + service)
 		}
+	}
+	generate("prod/legacy")
+	// Every counterpart has a new major version of this module, which only the namesakes may get.
+	w.publish("extranet", "1.0.0")
+	w.publish("extranet", "2.0.0")
+	for _, service := range services {
+		w.write("dev/"+service+"/extra.tf", moduletest.Call("extranet", sourceNamed("extranet"), "2.0.0"))
+	}
+	for _, service := range append(services, "legacy") {
+		w.write("prod/"+service+"/extra.tf", moduletest.Call("extranet", sourceNamed("extranet"), pick("1.0.0", "~> 1.0")))
 	}
 	w.lock(0)
 	w.push("second")
@@ -77,6 +96,20 @@ func (w *gitTeam) generateEnvironments(random *rand.Rand, services []string) {
 	w.repository.Tag("v2.1.0", w.push("third"))
 	w.publish("widget", "2.1.0")
 	w.publish("gadget", "2.1.0")
+}
+
+// expectNoMajorEdit requires that a directory's counterparts are a guess, and that each of its edits keeps the major version.
+func (w *team) expectNoMajorEdit(dir string, report locktarget.LockJSON) {
+	w.Helper()
+	for _, pair := range report.Counterparts {
+		w.expectSame("whether the counterparts of "+pair.Directory+" are a guess", pair.Directory == dir, pair.IsGuess)
+	}
+	major := regexp.MustCompile(`\d+\.`).FindString
+	for _, edit := range report.Edits {
+		if slices.Contains(edit.Dirs, dir) && (major(edit.Old) == "" || major(edit.Old) != major(edit.New)) {
+			w.Errorf("%s has no namesake, and gets the edit %+v", dir, edit)
+		}
+	}
 }
 
 // expectEqualOrListed requires that --table marks exactly what a promotion has listed as not taken.

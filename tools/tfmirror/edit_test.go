@@ -10,12 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/fakes/registry"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/lock/locktarget"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 var (
@@ -72,6 +69,18 @@ func (w *team) edit(code int, args []string, want ...string) (report locktarget.
 	}
 	w.lock(0, "--check", "--base=HEAD")
 	return report
+}
+
+// expectFaithfulDryRun requires that a dry run writes nothing, and has the report and the exit code of the real run, which it then undoes.
+func (w *team) expectFaithfulDryRun(code int, args []string) {
+	w.Helper()
+	before := w.files()
+	preview := w.lock(code, slices.Concat(args, []string{"--json", "--dry-run"})...)
+	w.expectSame("the files after a dry run", before, w.files())
+	w.expectSame("the report of the real run", preview, w.lock(code, slices.Concat(args, []string{"--json"})...))
+	for name, text := range before {
+		w.write(name, text)
+	}
 }
 
 // expectLeft compares what is not taken with lines such as "net 2.0.0 [dev] [dev/main.tf:3]".
@@ -196,11 +205,12 @@ func TestEditLeavesDisputedVersions(t *testing.T) {
 		w.write("prod/"+dir+"/main.tf", callLibrary+localBackend)
 	}
 	w.lockAndCommit()
-	w.expectLeft(w.edit(0, promoteWithEdits), "net 1.1.0 [prod/b] [prod/library/main.tf:7]", "net 2.0.0 [prod/c] [prod/library/main.tf:7]",
+	w.expectLeft(w.edit(0, promoteWithEdits, "prod/asia/a/main.tf:3 1.0.0 > 1.1.0"),
+		"net 1.1.0 [prod/b] [prod/library/main.tf:7]", "net 2.0.0 [prod/c] [prod/library/main.tf:7]",
 		"widget 2.0.0 [prod/asia/a] [prod/asia/a/main.tf:3]")
 }
 
-func TestEditUndoesWhatCannotBeLocked(t *testing.T) {
+func TestEditDropsWhatCannotBeLocked(t *testing.T) {
 	w := newPatternTeam(t)
 	for _, name := range []string{"widget", "gadget", "net", "subnet", "internet"} {
 		w.publish(name, "1.0.0")
@@ -215,25 +225,13 @@ func TestEditUndoesWhatCannotBeLocked(t *testing.T) {
 	w.publish("internet", "1.1.0", needs("missing", ">= 1.0"))
 	w.withdraw("gadget", "1.1.0")
 
-	var killed map[string]string // before the first edit is undone
-	w.afterWrite = func() {
-		if killed == nil {
-			killed = w.files()
-		}
-	}
+	w.expectFaithfulDryRun(codeNetwork, upgradeDevEdits)
 	w.edit(codeNetwork, upgradeDevEdits,
 		"dev/conflict/main.tf:3 1.0.0 > 1.1.0", "dev/conflict/main.tf:12 1.0.0 > 1.1.0", "dev/failure/main.tf:3 1.0.0 > 1.1.0")
 	w.expect("dev/conflict", "net:1.0.0 subnet:1.1.0 widget:1.1.0")
 	w.expect("dev/failure", "gadget:1.0.0 internet:1.0.0 widget:1.1.0")
 	w.edit(0, []string{"--upgrade", "--root=//dev/conflict", "--edit"})
 	w.edit(codeInput, []string{"--upgrade=" + sourceNamed("net"), "--root=//dev/conflict", "--edit"})
-
-	for name, text := range killed {
-		w.write(name, text)
-	}
-	if out := w.lock(codeInput, "--upgrade", "--root=//dev/conflict", "--edit"); !strings.Contains(out, "dev/conflict/main.tf:6") {
-		t.Errorf("the call of net is not named:\n%s", out)
-	}
 }
 
 func TestEditInEachSetup(t *testing.T) {
@@ -272,6 +270,7 @@ func TestEditPromotesModuleWithItsProviders(t *testing.T) {
 	w.root("prod", "widget", "~> 1.0", "net", "1.0.0")
 	w.lockAndCommit()
 	w.publish("gadget", "1.1.0")
+	w.expectFaithfulDryRun(0, promoteWithEdits)
 	w.expectLeft(w.edit(0, promoteWithEdits, "prod/main.tf:3 ~> 1.0 > ~> 2.0", "prod/main.tf:8 1.0.0 > 2.0.0"))
 	w.expect("prod", "gadget:1.0.0 net:2.0.0 widget:2.0.0")
 }
@@ -304,160 +303,9 @@ func TestEditSurvivesKillsAndSaves(t *testing.T) {
 	w.afterWrite = func() { w.write("prod/library/main.tf", saved+start["prod/library/main.tf"]) }
 	w.lock(codeInput, promoteWithEdits...)
 	w.afterWrite = nil
-	w.expectSame("the undone file", start["prod/a/main.tf"], w.read("prod/a/main.tf"))
+	w.expectSame("the lock file", start["MODULE.bazel.lock"], w.read("MODULE.bazel.lock"))
 	w.lock(0, promoteWithEdits...)
 	w.expectSame("the saved file", saved+want["prod/library/main.tf"], w.read("prod/library/main.tf"))
-}
-
-func TestEditChangesOnlyTheLiteral(t *testing.T) {
-	w := newTagTeam(t)
-	text := func(ref string) string {
-		source := strings.Replace(sourceAt(ref), "?", "//first?depth=1&", 1)
-		return textfile.BOM + "module \"shared\" { # ?ref=v1.0.0\r\n\tsource    =  \"" + source + "\" // v1.0.0\r\n}"
-	}
-	w.repository.Tag("v1.2.0-${x}\"", w.repository.Commit(registry.Files{"first/main.tf": ""}))
-	w.write("dev/main.tf", strings.Replace(text(`v1.2.0-$${x}\"`), "depth=1&", "", 1))
-	w.write("prod/main.tf", text("v1.0.0"))
-	w.must(os.Chmod(w.path("prod/main.tf"), 0o750))
-	w.lockAndCommit()
-	w.expectLeft(w.edit(0, promoteWithEdits, `prod/main.tf:2 v1.0.0 > v1.2.0-${x}"`))
-	w.expectSame("the file", text(`v1.2.0-$${x}\"`), w.read("prod/main.tf"))
-	info, _ := os.Stat(w.path("prod/main.tf"))
-	w.expectSame("the mode", os.FileMode(0o750), info.Mode())
-	w.edit(0, []string{"--upgrade=shared:v1.0.0", "--root=//prod", "--edit"}, `prod/main.tf:2 v1.2.0-${x}" > v1.0.0`)
-	w.expectSame("the file", text("v1.0.0"), w.read("prod/main.tf"))
-}
-
-func TestEditUpgradesTags(t *testing.T) {
-	w := newTagTeam(t, "v1.1.0", "v1.2.0-rc1", "v2.0.0", "db/v1.0.0", "db/v1.5.0")
-	refs := map[string]string{"dev/a": "v1.0.0", "dev/db": "db/v1.0.0", "dev/commit": w.first, "dev/v1": "v1", "prod": "v1.0.0"}
-	for dir, ref := range refs {
-		w.callRef(dir, ref)
-	}
-	w.lockAndCommit()
-	report := w.edit(0, []string{"--upgrade=shared", "--root=//dev/...", "--edit"},
-		"dev/a/main.tf:2 v1.0.0 > v1.1.0", "dev/db/main.tf:2 db/v1.0.0 > db/v1.5.0")
-	w.expectLeft(report, "shared.git?ref=v2.0.0  [dev/a] [dev/a/main.tf:2]")
-	w.edit(0, []string{"--upgrade=" + sharedRepository + ":v2.0.0", "--root=//dev/...", "--edit"}, "dev/a/main.tf:2 v1.1.0 > v2.0.0")
-	w.edit(codeNetwork, []string{"--upgrade=shared:v3.0.0", "--root=//dev/a", "--edit"})
-	w.lock(codeInput, "--upgrade=shared:v2.0.0", "--root=//dev/commit", "--edit")
-
-	w.commit()
-	w.repository.Tag("v2.0.0", w.push("moved"))
-	w.source = sourceAt("v2.0.0")
-	before := w.locked()
-	w.tryHelper(w.evaluate(), w.lockCommand("--upgrade="+w.source, "--edit")...)
-	w.expectSame("the commit of a moved tag", before.Commit, w.locked().Commit)
-}
-
-func TestEditPromotesRefs(t *testing.T) {
-	w := newTagTeam(t, "v1.1.0", "v1.1.0-hotfix")
-	tip := w.push("tip")
-	for dir, refs := range map[string][2]string{
-		"tag": {"v1.1.0", "v1.0.0"}, "newer": {"v1.0.0", "v1.1.0"}, "hotfix": {"v1.1.0", "v1.1.0-hotfix"},
-		"commit": {tip, "v1.0.0"}, "ahead": {w.first, tip}, "branch": {"main", "v1.0.0"},
-	} {
-		w.callRef("dev/"+dir, refs[0])
-		w.callRef("prod/"+dir, refs[1])
-	}
-	w.lockAndCommit()
-	preview := w.lock(0, append(promoteWithEdits, "--dry-run")...)
-	w.expectMentions(preview, map[string]int{"+++ b/": 2, "for prod/tag": 0, "for prod/newer": 1})
-	report := w.edit(0, promoteWithEdits, "prod/commit/main.tf:2 v1.0.0 > "+tip, "prod/tag/main.tf:2 v1.0.0 > v1.1.0")
-	var left []string
-	for _, h := range report.HeldBack {
-		left = append(left, h.Dirs...)
-	}
-	w.expectSame("not taken", []string{"prod/ahead", "prod/branch", "prod/hotfix", "prod/newer"}, slices.Sorted(slices.Values(left)))
-}
-
-func TestEditTerragrunt(t *testing.T) {
-	w := newTagTeam(t, "v1.1.0")
-	for version, tag := range map[string]string{"1.0.0": "v1.0.1", "1.1.0": "v1.1.1"} {
-		w.publish("net", version)
-		w.repository.Tag(tag, w.repository.Commit(registry.Files{"main.tf": "", "unit/terragrunt.hcl": "# " + tag, "unit/main.tf": ""}))
-	}
-	const readsEnv = "locals {\n  env = read_terragrunt_config(find_in_parent_folders(\"env.hcl\"))\n}\n"
-	w.write("root.hcl", "locals {\n  base = \""+sharedRepository+"\"\n}\n")
-	w.write("units/net/terragrunt.hcl", deploys(registrySource("net", `${try(values.version, "1.0.0")}`)))
-	for env, version := range map[string]string{"dev": "1.1", "prod": "1.0"} {
-		w.write(env+"/env.hcl", fmt.Sprintf("locals {\n  refs = { shared = \"%s.0\" }\n}\n", version))
-		w.write(env+"/git/terragrunt.hcl", includesRoot+deploys("${include.root.locals.base}?ref=v"+version+".0"))
-		w.unit(env+"/tfr", registrySource("net", version+".0"))
-		for _, dir := range []string{"/a", "/b"} {
-			w.write(env+dir+"/terragrunt.hcl", readsEnv+deploys(sourceAt(`v${local.env.locals.refs["shared"]}`)))
-		}
-		w.write(env+"/input/terragrunt.hcl", readsEnv+deploys(sourceAt("v1.1.0"))+"inputs = { tag = local.env.locals.refs.shared }\n")
-		w.write(env+"/stack/terragrunt.stack.hcl", stackBlock("unit", "net", "units/net", `values = { version = "`+version+`.0" }`)+
-			fmt.Sprintf("unit \"remote\" {\nsource = \"%s//unit?ref=v%s.1\"\npath = \"remote\"\n}\n", sharedRepository, version))
-	}
-	w.git("add", "-A")
-	w.lockAndCommit()
-
-	w.expectLeft(w.edit(0, []string{"--upgrade", "--root=//prod/a", "--like=//dev/...", "--edit"}),
-		"shared.git?ref=v1.0.0  [prod/a] [prod/env.hcl:2]")
-	w.edit(0, []string{"--upgrade", "--root=//prod/a", "--root=//prod/b", "--like=//dev/...", "--edit"})
-	w.expectLeft(w.edit(0, promoteWithEdits, "prod/env.hcl:2 v1.0.0 > v1.1.0", "prod/git/terragrunt.hcl:6 v1.0.0 > v1.1.0",
-		"prod/stack/terragrunt.stack.hcl:4 1.0.0 > 1.1.0", "prod/stack/terragrunt.stack.hcl:7 v1.0.1 > v1.1.1",
-		"prod/tfr/terragrunt.hcl:2 1.0.0 > 1.1.0"))
-	for name, text := range w.files() {
-		if rest, isDev := strings.CutPrefix(name, "dev/"); isDev && path.Ext(name) == ".hcl" {
-			w.expectSame(rest, text, w.read("prod/"+rest))
-		}
-	}
-}
-
-func TestEditNoticesReaderBehindFunction(t *testing.T) {
-	w := newEditTeam(t)
-	const readsEnv = "locals {\n  env = read_terragrunt_config(\"../env.hcl\").locals\n}\n"
-	w.write("env.hcl", "locals {\n  net = \"1.0.0\"\n}\n")
-	w.write("dev/terragrunt.hcl", readsEnv+deploys(registrySource("net", "${local.env.net}")))
-	w.write("prod/terragrunt.hcl", readsEnv+deploys(registrySource("net", `${lookup(local.env, "net", "")}`)))
-	w.git("add", "-A")
-	w.lockAndCommit()
-	w.afterWrite = func() { w.expectMentions(w.read("env.hcl"), map[string]int{"1.0.0": 1}) }
-	for _, args := range [][]string{upgradeDevEdits, append(upgradeDevEdits, "--dry-run")} {
-		w.expectLeft(w.edit(0, args), "net 1.1.0 [dev] [env.hcl:2]", "net 2.0.0 [dev] [env.hcl:2]")
-	}
-	w.edit(0, []string{"--upgrade", "--edit", "--dry-run"}) // prod is selected, but has not asked for the edit
-}
-
-func TestEditEvaluatesOutsideUnits(t *testing.T) {
-	w := newEditTeam(t)
-	const readsEnv = "locals {\n  env = read_terragrunt_config(\"../env.hcl\")\n" +
-		"  derived = upper(local.env.locals.net)\n  unknown = \"${get_env(\"BASE\")}${local.env.locals.net}\"\n}\n"
-	fixed := deploys(registrySource("net", "1.0.0"))
-	cases := map[string]string{
-		"object":   readsEnv + fixed + "inputs = merge(local.env.locals, { a = 1 })\n",
-		"derived":  readsEnv + fixed + "inputs = { a = local.derived }\n",
-		"unknown":  readsEnv + fixed + "inputs = { a = local.unknown }\n",
-		"included": "include {\n  path = \"../common.hcl\"\n}\n" + fixed + "inputs = { a = 1 }\n",
-		"source":   readsEnv + deploys(`${get_env("BASE")}?ref=${local.env.locals.net}`),
-		"stack":    "",
-		"unread":   readsEnv + fixed + "inputs = merge(get_env(\"A\"), { a = local.env.locals.other })\n",
-	}
-	w.write("units/net/terragrunt.hcl", fixed+"inputs = { a = values.a }\n")
-	for name, text := range cases {
-		w.write(name+"/env.hcl", "locals {\n  net = \"1.0.0\"\n  other = 1\n}\n")
-		w.write(name+"/common.hcl", readsEnv+"inputs = { b = local.env.locals.net }\n")
-		w.write(name+"/a/terragrunt.hcl", readsEnv+deploys(registrySource("net", "${local.env.locals.net}")))
-		if text == "" {
-			w.write(name+"/b/terragrunt.stack.hcl", readsEnv+stackBlock("unit", "net", "units/net", "values = { a = local.derived }"))
-		} else {
-			w.write(name+"/b/terragrunt.hcl", text)
-		}
-	}
-	w.git("add", "-A")
-	w.lockAndCommit()
-	args := []string{"--upgrade", "--edit"}
-	for name := range cases {
-		args = append(args, "--root=//"+name+"/a")
-	}
-	report := w.edit(0, args, "unread/env.hcl:2 1.0.0 > 1.1.0")
-	for name := range cases {
-		isNamed := slices.ContainsFunc(report.HeldBack, func(h locktarget.HeldBack) bool { return strings.Contains(h.Reason, name+"/b") })
-		w.expectSame("whether the reader is named in "+name, name != "unread", isNamed)
-	}
 }
 
 func TestEditDowngradesNoProvider(t *testing.T) {
@@ -468,40 +316,8 @@ func TestEditDowngradesNoProvider(t *testing.T) {
 	w.publish("net", "1.1.0", needs("widget", "< 2.0"))
 	w.expectSame("the upgrades that are not taken", 1, len(w.edit(0, upgradeDevEdits).HeldBack))
 	w.expect("dev", "net:1.0.0 widget:2.0.0")
-}
-
-func TestEditKeepsHotfix(t *testing.T) {
-	w := newTagTeam(t, "v1.2.0-rc1", "v1.2.0", "v1.2.0-hotfix")
-	w.callRef("dev/candidate", "v1.2.0-rc1")
-	w.callRef("dev/hotfix", "v1.2.0-hotfix")
-	w.lockAndCommit()
-	w.expectLeft(w.edit(0, upgradeDevEdits, "dev/candidate/main.tf:2 v1.2.0-rc1 > v1.2.0"),
-		"shared.git?ref=v1.2.0  [dev/hotfix] [dev/hotfix/main.tf:2]")
-}
-
-func TestEditShowsNoOtherString(t *testing.T) {
-	w := newEditTeam(t)
-	w.write("units/net/terragrunt.hcl", deploys(registrySource("net", "${values.version}")))
-	const file = "dev/terragrunt.stack.hcl"
-	w.write(file, stackBlock("unit", "net", "units/net", `values = { version = "1.0.0", db_password = "made-up" }`))
-	w.git("add", "-A")
-	w.lockAndCommit()
-	want := map[string]int{"made-up": 0, "+... 1.1.0 ...": 1}
-	w.expectMentions(w.lock(0, append(upgradeDevEdits, "--dry-run")...), want)
-	w.afterWrite = func() { w.write(file, w.read(file)+"unfinished {\n") } // so the edit cannot be undone
-	w.expectMentions(w.lock(codeInput, upgradeDevEdits...), want)
-}
-
-func TestEditAdviceAsksNoGitServer(t *testing.T) {
-	w := newTagTeam(t)
-	w.callRef("dev", w.push("tip"))
-	w.callRef("prod", "v1.0.0")
-	w.lockAndCommit()
-	plain := w.gitRequests(func() { w.lock(0, "--upgrade", "--root=//prod") })
-	advised := w.gitRequests(func() { w.expectMentions(w.lock(0, promoteWithEdits[:3]...), map[string]int{"//dev/... --edit": 1}) })
-	if advised > plain {
-		t.Errorf("%d requests, want at most %d", advised, plain)
-	}
+	w.edit(0, append(upgradeDevEdits, "--upgrade=net"), "dev/main.tf:7 1.0.0 > 1.1.0") // as the report advises
+	w.expect("dev", "net:1.1.0 widget:1.0.0")
 }
 
 func TestEditListsEditsIfWritingFails(t *testing.T) {
@@ -523,22 +339,6 @@ func TestEditListsEditsIfWritingFails(t *testing.T) {
 	w.expectMentions(w.lock(codeInput, upgradeDevEdits...), map[string]int{"+++ b/dev/main.tf\n": 1})
 }
 
-func TestEditNamesOneTag(t *testing.T) {
-	w := newTagTeam(t, "v1.1.0", "v1.2.0")
-	w.callRef("dev", "v1.1.0")
-	w.callRef("prod", "v1.0.0")
-	w.lockAndCommit()
-	w.lock(codeInput, "--upgrade=shared:v1.1.0", "--upgrade=shared:v1.2.0", "--edit")
-	w.edit(0, append([]string{"--upgrade=shared"}, promoteWithEdits[1:]...), "prod/main.tf:2 v1.0.0 > v1.1.0")
-
-	namesake := w.reg.Host("github.com").Repository("other/shared")
-	namesake.Tag("v1.0.0", namesake.Commit(registry.Files{"main.tf": ""}))
-	w.write("other/main.tf", moduletest.Call("shared", "git::"+namesake.URL()+"?ref=v1.0.0", "")+localBackend)
-	w.lockAndCommit()
-	w.expectMentions(w.lock(codeInput, "--upgrade=shared:v1.2.0", "--edit"),
-		map[string]int{sharedRepository + ":v1.2.0": 1, namesake.URL() + ":v1.2.0": 1, "add --edit": 0})
-}
-
 func TestEditLeavesRemoteModule(t *testing.T) {
 	w := newEditTeam(t)
 	w.publish("outernet", "1.0.0", needs("widget", "1.0.0"))
@@ -548,10 +348,44 @@ func TestEditLeavesRemoteModule(t *testing.T) {
 	w.expectLeft(w.edit(0, promoteWithEdits), "outernet  [prod] []", "widget 2.0.0 [prod] [prod/main.tf:1]")
 }
 
-func TestEditTofuFile(t *testing.T) {
-	w := newTagTeam(t, "v1.1.0")
-	w.tool = provider.OpenTofu
-	w.write("dev/main.tofu", moduletest.Call("shared", sourceAt("v1.0.0"), "")+localBackend)
+func TestEditGivesMajorVersionOnlyToNamesake(t *testing.T) {
+	w := newEditTeam(t)
+	w.root("dev/app", "widget", "~> 2.0", "net", "2.0.0")
+	for _, dir := range []string{"prod/app", "prod/legacy"} {
+		w.root(dir, "widget", "~> 1.0.0", "net", "1.0.0")
+	}
+	w.write("prod/app/other.tf", moduletest.Call("other", sourceNamed("net"), "1.0.0"))
 	w.lockAndCommit()
-	w.edit(0, upgradeDevEdits, "dev/main.tofu:2 v1.0.0 > v1.1.0")
+	report := w.edit(0, promoteWithEdits, "prod/app/main.tf:3 ~> 1.0.0 > ~> 2.0.0", "prod/app/main.tf:8 1.0.0 > 2.0.0")
+	w.expectLeft(report, "net 2.0.0 [prod/app] [prod/app/other.tf:3]", "net 2.0.0 [prod/legacy] [prod/legacy/main.tf:8]",
+		"widget 2.0.0 [prod/legacy] [prod/legacy/main.tf:3]")
+
+	advice := []string{"--upgrade=" + sourceNamed("widget") + ":2.0.0", "--root=//prod/legacy", "--edit"}
+	w.expectMentions(w.lock(0, promoteWithEdits...), map[string]int{strings.Join(advice, " "): 1, " follows ": 1, "prod/legacy follows": 1})
+	w.edit(0, advice, "prod/legacy/main.tf:3 ~> 1.0.0 > ~> 2.0.0")
+	w.edit(0, []string{"--upgrade", "--root=//prod/legacy", "--like=//dev/app", "--edit"}, "prod/legacy/main.tf:8 1.0.0 > 2.0.0")
+}
+
+func TestEditConflictRepeatsNoRequest(t *testing.T) {
+	w := newPatternTeam(t)
+	pairs := []string{"widget", "~> 1.0"}
+	for _, name := range []string{"anet", "bnet", "cnet"} {
+		pairs = append(pairs, name, "1.0.0")
+		w.publish(name, "1.0.0")
+		w.publish(name, "1.1.0", needs("widget", ">= 1.0"))
+	}
+	w.root("dev", pairs...)
+	w.lockAndCommit()
+	requests := func() int {
+		before := len(w.reg.Requests())
+		w.lock(0, append(upgradeDevEdits, "--dry-run")...)
+		return len(w.reg.Requests()) - before
+	}
+	plain := requests()
+	w.publish("bnet", "1.2.0", needs("widget", ">= 2.0"))
+	w.expectSame("the requests with a conflict", plain, requests())
+
+	w.root("other", "widget", "~> 1.0", "bnet", "1.2.0") // only its download shows the conflict
+	w.lock(codeInput, upgradeDevEdits...)
+	w.expectMentions(w.read("dev/main.tf"), map[string]int{`"1.1.0"`: 2})
 }

@@ -26,8 +26,5 @@ func describeEditing(flags lockFlags, r *locktarget.LockReport, tool provider.To
 	case len(r.PinDiff) == 0:
 		return describeEdits(r.PinEdits, "edited", tool)
 	}
-	return slices.Concat(describeEdits(r.PinEdits, "would edit", tool), r.PinDiff, []string{
-		"The packages of these edits are verified, but not what they require. Without --dry-run, an edit that causes a conflict is undone.",
-		"The rest of this report does not include the edits.",
-	})
+	return slices.Concat(describeEdits(r.PinEdits, "would edit", tool), r.PinDiff)
 }

@@ -30,6 +30,7 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	if err != nil {
 		return gathered{}, err
 	}
+	r.resolved = append(r.resolved, o.resolved...)
 	if r.workspace != nil {
 		if err := r.workspace.Read(ctx, co.remote()); err != nil {
 			return gathered{}, err

@@ -10,6 +10,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
+	"rules_tf_mirror/tools/internal/lock/pinedit"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
@@ -25,8 +27,10 @@ type LockOptions struct {
 	ForbidDowngrade bool // the check then also asks whether a withdrawn release has forced a downgrade
 	Edit            bool // rewrite the refs and constraints that prevent the Upgrade; see lock_edit.go
 
-	tags   map[string]string                     // the tag that --upgrade names for each Git repository; see pinedit.Request
-	review func(*pin.Catalog, *lockResult) error // may stop a run before it writes; nil without Edit
+	editNames map[pinedit.Name]string // the version or tag that --upgrade gives for each name; see pinedit.Request
+	edits     *pinedit.Result         // that the run locks, and writes; nil without Edit
+	downloads *module.Downloads       // shared by the trials of those edits and the run; nil without Edit
+	resolved  []string                // the BUILD files whose merge conflicts were resolved before those trials
 
 	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 	dir    string            // the working directory, relative to the workspace
@@ -47,15 +51,17 @@ func Lock(ctx context.Context, optional buildfiles.Targets, o LockOptions) (*Loc
 		return nil, err
 	}
 	defer release()
+	var v verifier.Verifier
+	defer v.Close()
 	if o.Edit {
-		return o.lockWithEdits(ctx)
+		return o.lockWithEdits(ctx, &v)
 	}
-	return o.lockReserved(ctx)
+	return o.lockReserved(ctx, &v)
 }
 
 // lockReserved performs one run of the lock target: it gathers, chooses, verifies, compares and, except in a check or a dry run, writes.
 // The caller must have called reserve.
-func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
+func (o LockOptions) lockReserved(ctx context.Context, v *verifier.Verifier) (*LockReport, error) {
 	writes := o.Verify.Mode == verifier.Write
 	g, err := gatherForLock(ctx, o, writes)
 	if err != nil {
@@ -73,12 +79,7 @@ func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 	}
 
 	// 2. Verify, and choose again without what has failed.
-	var v verifier.Verifier
-	defer v.Close()
-	result, err := verifyForLock(ctx, &g, &v, catalog, asked)
-	if err == nil && o.review != nil {
-		err = o.review(catalog, &result)
-	}
+	result, err := verifyForLock(ctx, &g, v, catalog, asked)
 	if err != nil {
 		return nil, err
 	}
@@ -101,16 +102,18 @@ func (o LockOptions) lockReserved(ctx context.Context) (*LockReport, error) {
 	}
 
 	// 4. Write.
-	warnings, err := write(ctx, g, result.final, result.verified, result.lists)
-	report.Warnings = append(report.Warnings, warnings...)
-	return report, err
+	return report, o.writeEditsBefore(func() error {
+		warnings, err := write(ctx, g, result.final, result.verified, result.lists)
+		report.Warnings = append(report.Warnings, warnings...)
+		return err
+	})
 }
 
 // newCatalog returns the catalog through which the lock target asks registries and Git servers.
 func (o LockOptions) newCatalog(g gathered) *pin.Catalog {
 	catalog := newCatalog(g)
 	catalog.OnlyDeclared = g.input.HandWritten
-	catalog.Source = o.Verify.Source
+	catalog.Source, catalog.Downloads = o.Verify.Source, o.downloads
 	return catalog
 }
 

@@ -1,42 +1,49 @@
 package locktarget
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/lock/buildfiles"
 	"rules_tf_mirror/tools/internal/lock/pinedit"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/once"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// --edit wraps an ordinary run. It finds the refs and constraints to edit, verifies the packages that they would select, and writes the
-// edits. The run then treats them like the user's own edits, but locks nothing until the editor has reviewed the result. If the review
-// rejects some edits, they are undone, and the run starts again.
+// --edit precedes an ordinary run. Package pinedit finds the refs and constraints to edit, and has them tried in memory. The run then reads
+// the edited texts as if they were the user's own, and writes them just before the lock. The trials and the run share their downloads.
 
-// addTagUpgrade handles --upgrade=NAME[:TAG] if NAME is a Git repository that is called at a release tag, by storing the tag in o.tags.
-// isTag is false for any other text. The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
+// addTagUpgrade handles --upgrade=NAME[:TAG] if NAME is a Git repository that is called at a tag or a commit, by storing the tag in
+// o.editNames. isTag is false for any other text. The source must stay out of pin.Upgrade, where it would accept a tag that has moved.
 func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
-	name, tag := text, ""
-	if i := strings.LastIndex(text, ":"); i >= 0 {
-		if _, version := module.TagVersion(text[i+1:]); version != "" && !strings.Contains(text[i:], "?") {
-			name, tag = text[:i], text[i+1:]
+	if name, tag, _ := strings.CutLast(text, ":"); !strings.Contains(tag, "?") {
+		if _, isVersion := module.ParseTag(tag); isVersion {
+			if isTag, err := o.addRepository(name, tag); isTag {
+				return true, err
+			}
 		}
 	}
-	request := o.Verify.Request
+	return o.addRepository(text, "")
+}
+
+// addRepository is addTagUpgrade for a name and a tag, which may be empty.
+func (o *LockOptions) addRepository(name, tag string) (isTag bool, err error) {
+	request, suffix := o.Verify.Request, strings.TrimSuffix(":"+tag, ":")
 	typed, _ := module.ParseSource(name, request.Tool) // zero for a short name
 	var meant, flags []string
-	hasTag := false
 	for _, m := range request.Modules {
 		s, err := module.ParseSource(module.WithoutCommit(m.Source), request.Tool)
 		switch {
@@ -49,168 +56,98 @@ func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 		default:
 			continue
 		}
-		if s.IsReleaseTag() {
-			hasTag, flags = true, append(flags, shell.Word("--upgrade="+module.Shown(s.Repository())+text[len(name):]))
+		if s.LooksLikeBranch() && module.IsCommit(tag) { // a commit of digits alone
+			return false, nil
+		}
+		if _, isVersion := module.ParseTag(s.Ref()); isVersion || module.IsCommit(s.Ref()) {
+			isTag, flags = true, append(flags, shell.Word("--upgrade="+module.Shown(s.Repository())+suffix))
 		} else if !s.IsGit() || s.MayBeBranch() {
-			flags = append(flags, shell.Word("--upgrade="+pin.Short(s.Package, request.Tool)+text[len(name):]))
+			flags = append(flags, shell.Word("--upgrade="+pin.Short(s.Package, request.Tool)+suffix))
 		}
 	}
-	if !hasTag {
+	switch {
+	case !isTag:
 		return false, nil
-	}
-	if len(meant) > 1 {
+	case len(meant) > 1:
 		return true, errors.New("several modules have that name. Pass one or more of these:\n    " + strings.Join(distinct(flags), "\n    "))
 	}
-	if other, isNamed := o.tags[meant[0]]; isNamed && other != tag {
-		return true, errNamedTwice
+	return true, o.addEditName(pinedit.Name{Source: meant[0], Subdir: typed.Subdir}, tag)
+}
+
+// addEditName notes the version or tag that --upgrade gives for a name. It may be empty.
+func (o *LockOptions) addEditName(name pinedit.Name, version string) error {
+	if other, isNamed := o.editNames[name]; isNamed && other != version {
+		return errNamedTwice
 	}
-	if o.tags == nil {
-		o.tags = map[string]string{}
+	if o.editNames == nil {
+		o.editNames = map[pinedit.Name]string{}
 	}
-	o.tags[meant[0]] = tag
-	return true, nil
+	o.editNames[name] = version
+	return nil
 }
 
 var errNamedTwice = errors.New("another --upgrade names the same source")
 
-// quietly returns the options with notices turned off, so that reading the checkout again does not repeat them.
-func (o LockOptions) quietly() LockOptions {
-	o.Verify.Notice = func(string) {}
+// withEachOnce returns a function that passes each text on to notice only once, since --edit reads the checkout several times.
+func withEachOnce(notice func(string)) func(string) {
+	pass := once.Memoize(func(text string) func() { return sync.OnceFunc(func() { notice(text) }) })
+	return func(text string) { pass(text)() }
+}
+
+// with returns the options for a run that locks a proposal.
+func (o LockOptions) with(p pinedit.Proposal) LockOptions {
+	o.staged, o.Upgrade.Sources = p.Staged, p.Sources
 	return o
 }
 
-// findEdits reads the checkout with its locked versions, and returns an editor with the edits of refs and constraints that the requested
-// upgrade needs. It writes nothing.
-func (o LockOptions) findEdits(ctx context.Context) (*pinedit.Editor, gathered, error) {
-	g, err := gatherForLock(ctx, o.quietly(), false)
-	if err != nil {
-		return nil, g, err
-	}
+// editRequest returns the upgrade as a request for edits, without a way to try them. Its plan has the checkout's locked versions.
+func (o LockOptions) editRequest(ctx context.Context, g gathered) (pinedit.Request, error) {
 	g.input.Upgrade.All, g.input.Upgrade.Sources = false, nil
 	plan, err := settlePlan(ctx, &g, newCatalog(g), keepTemplates)
-	if err != nil {
-		return nil, g, err
-	}
 	o.Verify.Step("finding edits")
-	return pinedit.Find(ctx, pinedit.Request{
-		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Verify.Source, All: o.Upgrade.All, Sources: o.Upgrade.Sources, Tags: o.tags,
-		Deployed: g.rules.units.Deployed, IsAdvice: !o.Edit,
-	}), g, context.Cause(ctx)
+	return pinedit.Request{
+		Plan: plan, Units: g.rules.units.Evaluator, Source: o.Verify.Source, Deployed: g.rules.units.Deployed,
+		All: o.Upgrade.All, Sources: o.Upgrade.Sources, Named: o.editNames,
+	}, err
 }
 
-// verifyWanted verifies the packages that the editor's edits would select, and has the editor refuse each edit whose package fails, before
-// any file is changed.
-func verifyWanted(ctx context.Context, g gathered, editor *pinedit.Editor) error {
-	request := *g.Verify.Request
-	request.Tools = nil
-	if request.Providers, request.Modules = editor.Wanted(); len(request.Providers)+len(request.Modules) == 0 {
-		return nil
-	}
-	job := verifier.Job{Options: g.Verify, Record: g.record.inUse, IsPartial: true, Texts: g.texts}
-	job.Request, job.DependencyLocks = &request, nil
-	var v verifier.Verifier
-	defer v.Close()
-	report, err := v.Verify(ctx, job)
-	if err == nil {
-		editor.RefuseFailed(report.Failures)
-	}
-	return err
-}
-
-// lockWithEdits runs the lock target for --edit: it rewrites the refs and constraints that prevent the upgrade, locks, and adds the edits
-// to the report. If nothing could be locked, it undoes the edits. A dry run only reports them.
-func (o LockOptions) lockWithEdits(ctx context.Context) (*LockReport, error) {
+// lockWithEdits runs the lock target for --edit: it decides the edits, and then locks the edited configuration.
+func (o LockOptions) lockWithEdits(ctx context.Context, v *verifier.Verifier) (*LockReport, error) {
 	if o.isHandWritten() {
 		return nil, errors.New("--edit requires mirror_json in tf.download, because it does not edit the requirements in MODULE.bazel")
 	}
-	editor, g, err := o.findEdits(ctx)
+	scratch, err := fsutil.ScratchDir("tfmirror-edit-")
 	if err != nil {
 		return nil, err
 	}
-	branches, err := editor.Branches()
+	defer os.RemoveAll(scratch)
+	o.texts, o.downloads = &module.Texts{}, &module.Downloads{Dir: scratch, RetriesFailures: true}
+	o.Verify.Notice = withEachOnce(o.Verify.Notice)
+	g, err := gatherForLock(ctx, o, true) // which resolves merge conflicts, as in any run, so that the trials find none
 	if err != nil {
 		return nil, err
 	}
-	o.Upgrade.Sources = maps.Clone(o.Upgrade.Sources)
-	for _, branch := range branches {
-		o.Upgrade.Sources[branch] = cmp.Or(o.Upgrade.Sources[branch], "")
-	}
-	if err := verifyWanted(ctx, g, editor); err != nil {
+	o.resolved = g.rules.resolved
+	request, err := o.editRequest(ctx, g)
+	if err != nil {
 		return nil, err
 	}
-	o.review = func(catalog *pin.Catalog, result *lockResult) error {
-		if !o.DryRun && editor.Review(trialOf(catalog, result.final, result.verified)) {
-			return errEditsChanged
-		}
-		editor.ForgetReplaced(result.left)
-		refusals := editor.Refusals()
-		result.left = slices.DeleteFunc(result.left, func(h pin.Hold) bool { // the editor reports these itself
-			isSame := func(r pinedit.Refusal) bool { return r.Source == h.Source && r.Dir == h.Dir }
-			return o.DryRun && editor.Cures(h.Source, h.Dir) || slices.ContainsFunc(refusals, isSame)
-		})
-		return nil
+	request.Try = func(p pinedit.Proposal) pinedit.Trial { return o.with(p).trial(ctx, v) }
+	if o.edits, err = pinedit.Decide(ctx, request); err != nil {
+		return nil, err
 	}
-	var report *LockReport
-	if o.DryRun {
-		report, err = o.forEdits(editor).lockReserved(ctx)
-	} else if report, err = o.tryEdits(ctx, editor); report == nil { // nothing is locked
-		err = withRefusals(err, editor.Refusals())
-		return nil, errors.Join(err, editor.Undo())
-	}
+	report, err := o.with(o.edits.Proposal).lockReserved(ctx, v)
 	if report == nil {
-		return nil, withRefusals(err, editor.Refusals())
-	}
-	report.addEdits(g, editor)
-	if err != nil && !o.DryRun && len(report.PinEdits) > 0 { // a part of the lock may be written, so the edits stay
-		err = fmt.Errorf("%w\nThese edits are written. To finish locking them, run this command again:\n%s", err,
-			strings.Join(editor.Diff(), "\n"))
+		return nil, withRefusals(err, o.edits.Refusals)
 	}
 	return report, err
 }
 
-// forEdits returns the options for the run that follows the edits. It drops --upgrade=SOURCE:VERSION if a constraint still excludes that
-// version, because the run would refuse the flag. That happens if the version has failed, which the report says, or if a dry run has not
-// written the edit.
-func (o LockOptions) forEdits(editor *pinedit.Editor) LockOptions {
-	o.Upgrade.Sources = maps.Clone(o.Upgrade.Sources)
-	maps.DeleteFunc(o.Upgrade.Sources, func(source, version string) bool {
-		refusals := xslices.Filter(editor.Refusals(), func(r pinedit.Refusal) bool { return r.Source == source })
-		hasFailed := slices.ContainsFunc(refusals, func(r pinedit.Refusal) bool { return r.Err != nil })
-		isEdited := slices.ContainsFunc(editor.Edits(), func(edit pinedit.Edit) bool { return edit.Source == source })
-		return version != "" && (hasFailed || o.DryRun && isEdited && len(refusals) == 0)
-	})
-	return o
-}
-
-var errEditsChanged = errors.New("the review has changed the edits")
-
-// tryEdits writes the editor's edits and locks, and repeats that for as long as the review changes the set of edits. The report is nil if
-// nothing is locked.
-func (o LockOptions) tryEdits(ctx context.Context, editor *pinedit.Editor) (*LockReport, error) {
-	for ; ctx.Err() == nil; o = o.quietly() {
-		if err := editor.Write(o.AfterWrite); err != nil {
-			return nil, err
-		}
-		if !editor.IsSettled() {
-			editor.Review(o.trial(ctx))
-			continue
-		}
-		report, err := o.forEdits(editor).lockReserved(ctx)
-		switch {
-		case errors.Is(err, errEditsChanged):
-		case report != nil, len(editor.Edits()) == 0:
-			return report, err
-		case !editor.Review(o.trial(ctx)): // the run has failed before its review, and no edit is to blame
-			return nil, err
-		}
-	}
-	return nil, context.Cause(ctx)
-}
-
-// trial chooses and verifies versions for the edited files, and returns the outcome for the editor to review. Unlike a real run, it does
-// not write them, and does not stop for an invalid directory or an unfulfilled request.
-func (o LockOptions) trial(ctx context.Context) pinedit.Trial {
-	g, err := gatherForLock(ctx, o.quietly(), true)
+// trial chooses and verifies versions. Unlike a real run, it does not write them, and does not stop for an invalid directory or an
+// unfulfilled request.
+func (o LockOptions) trial(ctx context.Context, v *verifier.Verifier) pinedit.Trial {
+	defer v.Restart()
+	g, err := gatherForLock(ctx, o, true)
 	if err != nil {
 		return pinedit.Trial{Err: err}
 	}
@@ -219,22 +156,38 @@ func (o LockOptions) trial(ctx context.Context) pinedit.Trial {
 	if err != nil {
 		return pinedit.Trial{Err: err}
 	}
-	if g.locks.checkLinks(g.checkout, c.staleLocks) != nil { // settle would fail, and not tell for which directory
-		return trialOf(catalog, c, &verifier.Report{})
+	verified := &verifier.Report{}
+	if g.locks.checkLinks(g.checkout, c.staleLocks) == nil { // otherwise settle would fail, and not tell for which directory
+		if verified, c, err = settle(ctx, &g, v, catalog, c); err != nil {
+			return pinedit.Trial{Err: err}
+		}
 	}
-	var v verifier.Verifier
-	defer v.Close()
-	verified, final, err := settle(ctx, &g, &v, catalog, c)
-	if err != nil {
-		return pinedit.Trial{Err: err}
+	return pinedit.Trial{
+		Plan: c.plan, Failures: slices.Concat(slices.Collect(maps.Values(catalog.Failures))...),
+		Objections: func(consumer *pin.Consumer) []pin.Objection {
+			return catalog.Objections(c.plan, verified.Facts, consumer)
+		},
 	}
-	return trialOf(catalog, final, verified)
 }
 
-// trialOf returns a verified choice as a pinedit.Trial: its plan, and a function that lists the objections to each consumer's new versions.
-func trialOf(catalog *pin.Catalog, final choice, verified *verifier.Report) pinedit.Trial {
-	objections := func(c *pin.Consumer) []pin.Objection { return catalog.Objections(final.plan, verified.Facts, c) }
-	return pinedit.Trial{Plan: final.plan, Objections: objections}
+// writeEditsBefore writes the edits of --edit, if there are any, and then calls writeLock. An error lists the edits that are written.
+func (o LockOptions) writeEditsBefore(writeLock func() error) error {
+	if o.edits == nil {
+		return writeLock()
+	}
+	written, err := o.edits.Write(o.AfterWrite)
+	if err == nil {
+		err = writeLock()
+	}
+	if err != nil && len(written) > 0 {
+		return fmt.Errorf("%w\nThese edits are written. To finish locking them, run this command again:\n%s", err,
+			strings.Join(diffOf(written), "\n"))
+	}
+	return err
+}
+
+func diffOf(files []pinedit.File) []string {
+	return slices.Concat(xslices.Map(files, func(f pinedit.File) []string { return f.Diff })...)
 }
 
 // withRefusals returns err with a line for each place that --edit has refused to edit, and why. It omits the refusals that come from a
@@ -253,15 +206,33 @@ func withRefusals(err error, refusals []pinedit.Refusal) error {
 	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
 }
 
-// addEdits adds to the report the edits of --edit, their files, and the edits that were refused. A dry run also gets their diff.
-func (r *LockReport) addEdits(g gathered, editor *pinedit.Editor) {
-	r.PinEdits = editor.Edits()
-	if g.DryRun {
-		r.PinDiff = editor.Diff()
+// refusedEdits takes the holds that a promotion has left. It returns the refusals of --edit that still hold, and the holds that they do not
+// explain better.
+func (o LockOptions) refusedEdits(left []pin.Hold) (refusals []pinedit.Refusal, others []pin.Hold) {
+	if o.edits == nil {
+		return nil, left
 	}
-	r.Written = slices.Concat(distinct(xslices.Map(r.PinEdits, func(edit pinedit.Edit) string { return g.abs(edit.File) })), r.Written)
+	isSame := func(r pinedit.Refusal, h pin.Hold) bool { return r.Source == h.Source && r.Dir == h.Dir }
+	refusals = xslices.Filter(o.edits.Refusals, func(r pinedit.Refusal) bool {
+		return !r.IsProvisional || slices.ContainsFunc(left, func(h pin.Hold) bool { return isSame(r, h) })
+	})
+	return refusals, xslices.Filter(left, func(h pin.Hold) bool {
+		return !slices.ContainsFunc(refusals, func(r pinedit.Refusal) bool { return isSame(r, h) })
+	})
+}
+
+// addEdits adds to the report the edits of --edit, their files, and the edits that were refused. A dry run also gets their diff.
+func (r *LockReport) addEdits(o LockOptions, refusals []pinedit.Refusal) {
+	if o.edits == nil {
+		return
+	}
+	r.PinEdits = o.edits.Edits
+	if o.DryRun {
+		r.PinDiff = diffOf(o.edits.Files)
+	}
+	r.Written = slices.Concat(xslices.Map(o.edits.Files, func(f pinedit.File) string { return f.Path }), r.Written)
 	r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return note == idleUpgradeNote })
-	for _, refusal := range editor.Refusals() {
+	for _, refusal := range refusals {
 		r.addRefusal(refusal)
 	}
 }
@@ -296,13 +267,22 @@ func AdviseEdit(ctx context.Context, optional buildfiles.Targets, o LockOptions,
 	if !hasPlaces && !errors.Is(err, pin.ErrImpossibleUpgrade) || o.isHandWritten() || o.Edit {
 		return err
 	}
-	editor, _, errFinding := o.findEdits(ctx)
-	switch {
-	case errFinding != nil || len(editor.Edits()) == 0:
+	o.Verify.Notice = func(string) {} // the run has printed them
+	g, errReading := gatherForLock(ctx, o, false)
+	if errReading != nil {
+		return err
+	}
+	request, errReading := o.editRequest(ctx, g)
+	if errReading != nil {
+		return err
+	}
+	request.IsAdvice = true
+	switch possible, errFinding := pinedit.Decide(ctx, request); {
+	case errFinding != nil || len(possible.Edits) == 0:
 	case report != nil:
 		report.IsEditable = true
-	case len(editor.Refusals()) == 0:
-		return &hub.Correction{Reason: err.Error() + "\n--edit can replace those exact versions", New: []string{"--edit"}}
+	case len(possible.Refusals) == 0:
+		return &hub.Correction{Reason: err.Error() + "\n--edit can change those constraints", New: []string{"--edit"}}
 	}
 	return err
 }

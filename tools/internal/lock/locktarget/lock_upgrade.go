@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/typo"
+	"rules_tf_mirror/tools/internal/lock/pinedit"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/verifier"
@@ -129,7 +130,7 @@ func (o LockOptions) checkPatterns(u pin.Upgrade, consumers []*pin.Consumer) err
 // name the sources of the selected blocks, except Git tags. If there are none and text starts with "module.", it proposes --tree.
 func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.Consumer) (flags []string) {
 	name, _, _ := strings.Cut(text, ":")
-	if source, _ := expandModuleName(text, o.Verify.Request); source != text || isToolOrProvider(name, o.Verify.Request) {
+	if source, _ := o.expandModuleName(text); source != text || isToolOrProvider(name, o.Verify.Request) {
 		return nil
 	}
 	asProvider, _ := providerNamed(name, o.Verify.Request) // which may not be locked yet
@@ -154,7 +155,7 @@ func (o LockOptions) flagsForBlock(text string, u pin.Upgrade, consumers []*pin.
 	return distinct(flags)
 }
 
-// addUpgrade parses one value of --upgrade, and adds it to o.Upgrade, or to o.tags for a Git tag under --edit. It fails for an ambiguous
+// addUpgrade parses one value of --upgrade, and adds it to o.Upgrade, unless it names Git tags under --edit. It fails for an ambiguous
 // name, an excluded release, two versions of one source, or --root with something that all directories share, such as a tool.
 func (o *LockOptions) addUpgrade(text string) error {
 	isScoped := len(o.Upgrade.Roots) > 0
@@ -167,7 +168,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 			return err
 		}
 	}
-	text, err := expandModuleName(text, o.Verify.Request)
+	text, err := o.expandModuleName(text)
 	if err != nil {
 		return err
 	}
@@ -216,7 +217,11 @@ func (o *LockOptions) addUpgrade(text string) error {
 		return errNamedTwice
 	}
 	o.Upgrade.Sources[source] = version
-	return nil
+	if parsed.IsGit() { // a branch, which is not edited
+		return nil
+	}
+	typed, _ := module.ParseSource(name, o.Verify.Request.Tool) // zero for a provider
+	return o.addEditName(pinedit.Name{Source: source, Subdir: typed.Subdir}, version)
 }
 
 // checkNamedProviders fails if --upgrade names a provider that nothing requires, and proposes providers and modules of a similar name.
@@ -270,7 +275,8 @@ var shortName = lazyregexp.New(`^([\w.-]+)(:[^:/]*)?$`)
 // expandModuleName replaces a module's short name in NAME[:VERSION] with its source, such as vpc with acme/vpc/aws. It returns text
 // unchanged if that names a tool, a provider or no locked module. It fails if the name is ambiguous, or if the module is called at a Git
 // tag or commit.
-func expandModuleName(text string, request *fact.Request) (string, error) {
+func (o LockOptions) expandModuleName(text string) (string, error) {
+	request := o.Verify.Request
 	parts := shortName.FindStringSubmatch(text)
 	if parts == nil || isToolOrProvider(parts[1], request) {
 		return text, nil
@@ -300,9 +306,13 @@ func expandModuleName(text string, request *fact.Request) (string, error) {
 	if len(sources) > 0 {
 		lines = append(lines, "several modules or refs have that name. Pass one or more of these:\n    "+strings.Join(distinct(flags), "\n    "))
 	}
+	otherCure := "add --edit"
+	if o.Edit {
+		otherCure = "name a tag that has a version, as in " + parts[1] + ":v1.2.0"
+	}
 	for _, repository := range distinct(tagged) {
-		lines = append(lines, fmt.Sprintf("%s is called at a tag or commit, so edit the ref in its source, or add --edit for a tag. "+
-			"To list those lines, run:\n    %s", module.Shown(repository), hub.LockCommand(shell.Word("--why="+repository))))
+		lines = append(lines, fmt.Sprintf("%s is called at a tag or commit, so edit the ref in its source, or %s. "+
+			"To list those lines, run:\n    %s", module.Shown(repository), otherCure, hub.LockCommand(shell.Word("--why="+repository))))
 	}
 	return "", errors.New(strings.Join(lines, "\n"))
 }

@@ -78,7 +78,8 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 	stillLocked, unused := reviewExcluded(ctx, g, c, catalog)
 	r.Problems = slices.Concat(r.Problems, o.unknownModules(r.Rows), invalid, stillLocked)
 	r.Cures = cappingAdvice(c.plan)
-	r.addHeldBack(c.plan, append(catalog.Holds(c.plan), result.left...))
+	refusals, left := o.refusedEdits(result.left)
+	r.addHeldBack(c.plan, append(catalog.Holds(c.plan), left...))
 	if broken := brokenConsumers(g, catalog, result.asked, c, r.Rows); len(broken) > 0 {
 		r.HasBrokenDir = true
 		r.Exclusions = exclusions(g, notLockedInHead(ctx, g, broken), buildtree.Exclude)
@@ -88,6 +89,7 @@ func (o LockOptions) compareForLock(ctx context.Context, g gathered, catalog *pi
 		lostPlatformWarnings(g, r.Diff, r.Facts), oldTerraformWarnings(g, c.plan, r.Facts), unmatchedSigners(g, result.asked))
 	overruled, _ := c.plan.OverruledBlocks() // checkWritable has stopped a run that writes
 	r.Notes = slices.Concat(r.Notes, overruled, notes(ctx, g, c, r), leftBranchNotes(catalog.LeftBranches(ctx, c.plan)))
+	r.addEdits(o, refusals)
 	return r, nil
 }
 

@@ -3,6 +3,7 @@ package pinedit
 import (
 	"cmp"
 	"errors"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,6 +30,7 @@ var (
 	errRemote    = errors.New("it is inside a remote module or template")
 	errNoRef     = errors.New("its source has no ref")
 	errElsewhere = errors.New("its file is in a Git submodule, or outside the repository")
+	errGenerated = errors.New("its file says that it is generated. Edit the generator's input")
 )
 
 // span is the bytes of a string literal, without its quotes.
@@ -45,6 +47,7 @@ type literal struct {
 	line          int
 	before, after string // the rest of its text
 	lead          string
+	isInQuery     bool // it is the version in a tfr:// URL, which needs escaping
 }
 
 // literals finds literals. It reads each file once, so that all spans refer to the same text.
@@ -52,6 +55,7 @@ type literals struct {
 	dir        string
 	submodules []string
 	parse      func(file string) *hcl.File
+	comments   func(file string) comments
 	origins    func(c *pin.Consumer) terragrunt.Origins
 }
 
@@ -61,6 +65,7 @@ func newLiterals(dir string, units *terragrunt.Evaluator) literals {
 		parsed, _ := hclfile.Parse(file, nil) // locking reports an invalid file
 		return parsed
 	})
+	l.comments = once.Memoize(func(file string) comments { return commentsOf(file, l.parse(file).Bytes) })
 	l.origins = once.Memoize(func(c *pin.Consumer) terragrunt.Origins {
 		if units == nil || !c.IsUnit() {
 			return terragrunt.Origins{}
@@ -70,7 +75,7 @@ func newLiterals(dir string, units *terragrunt.Evaluator) literals {
 	return l
 }
 
-// of returns the literal of a requirement, or why there is none.
+// of returns the literal of a requirement, or why it cannot be edited. The literal is then zero, unless its file is generated.
 func (l literals) of(r requirement) (literal, error) {
 	switch {
 	case r.isRemote:
@@ -86,6 +91,9 @@ func (l literals) of(r requirement) (literal, error) {
 			if isInSubmodule || !fsutil.IsWithin(l.dir, found.file) {
 				return literal{}, errElsewhere
 			}
+			if l.comments(found.file).isGenerated {
+				return found, errGenerated
+			}
 			return found, nil
 		}
 	}
@@ -93,6 +101,14 @@ func (l literals) of(r requirement) (literal, error) {
 		return literal{}, errRemote
 	}
 	return literal{}, errComputed
+}
+
+// labelOf returns the label that follows a literal on its line, if there is one. The literal may be zero.
+func (l literals) labelOf(found literal) label {
+	if found.file == "" || l.comments(found.file).labels[found.line].start < found.end {
+		return label{}
+	}
+	return l.comments(found.file).labels[found.line]
 }
 
 // stringsOf returns the strings that may have a requirement.
@@ -149,14 +165,21 @@ func (l literals) within(parts []terragrunt.Part, r requirement) (_ literal, ok 
 		pattern = versionArgument
 	}
 	match := pattern.FindStringSubmatchIndex(text)
-	if match == nil || !slices.Equal(strings.Fields(text[match[2]:match[3]]), strings.Fields(r.Constraint)) {
+	if match == nil {
 		return literal{}, false
 	}
 	from, to, start := match[2], match[3], 0
+	value := text[from:to]
+	if pattern == versionArgument {
+		value, _ = url.QueryUnescape(value) // an invalid one equals no constraint
+	}
+	if !slices.Equal(strings.Fields(value), strings.Fields(r.Constraint)) {
+		return literal{}, false
+	}
 	for _, part := range parts {
 		if end := start + len(part.Text); end >= to {
 			found := literal{
-				span: spanOf(part), line: part.At.Start.Line,
+				span: spanOf(part), line: part.At.Start.Line, isInQuery: pattern == versionArgument,
 				before: text[start:max(start, from)], after: text[to:end], lead: text[from:max(start, from)],
 			}
 			return found, l.isQuoted(found.span, part.Text)
@@ -178,6 +201,9 @@ func (l literals) isQuoted(s span, text string) bool {
 
 // with returns the bytes of the literal for another ref or constraint. ok is false if the lead would have to change.
 func (l literal) with(value string) (written string, ok bool) {
+	if l.isInQuery {
+		value = inQuery.Replace(value)
+	}
 	value, ok = strings.CutPrefix(value, l.lead)
 	quoted := hclwrite.TokensForValue(cty.StringVal(l.before + value + l.after)).Bytes()
 	return string(quoted[1 : len(quoted)-1]), ok

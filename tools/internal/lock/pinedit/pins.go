@@ -1,10 +1,3 @@
-// Package pinedit finds and writes the edits of --edit: the Git refs and version constraints that keep a directory from an upgrade.
-// It selects and locks nothing. The caller upgrades the edited configuration as if the user had written it.
-//
-//  1. pins.go lists the requirements of each directory, and literal.go finds the bytes that each comes from.
-//  2. wishes.go says what an upgrade or a promotion wants a requirement to be.
-//  3. edits.go keeps the wishes on which all readers of a literal agree. units.go finds the indirect readers.
-//  4. files.go writes and undoes the edits, and trial.go decides which of them stay.
 package pinedit
 
 import (
@@ -28,6 +21,7 @@ type requirement struct {
 	consumer *pin.Consumer
 	call     config.RemoteCall // of a module
 	git      module.Source     // of a Git module
+	subdir   string            // of a module, in its package
 	address  string            // of the module that has a provider's constraint, or of the call
 	file     string            // relative to the workspace
 	line     int
@@ -66,7 +60,8 @@ func requirementsOf(p *pin.Plan, c *pin.Consumer) (all []requirement) {
 		}
 		isAbove := func(above config.RemoteCall) bool { return isInstalledBy(above, call.Address) }
 		r.isRemote = call.IsNested || slices.ContainsFunc(c.Config.Calls, isAbove)
-		if source, err := module.ParseSource(call.Source, p.Now.Tool); err == nil && source.IsGit() {
+		source, err := module.ParseSource(call.Source, p.Now.Tool)
+		if r.subdir = source.Subdir; err == nil && source.IsGit() {
 			r.git, r.Requirement = source, pin.Requirement{Kind: pin.Module, Source: source.Repository()}
 			if match := refArgument.FindStringSubmatch(call.Source); match != nil {
 				r.Constraint = match[1]
@@ -102,19 +97,14 @@ func (r requirement) commit(p *pin.Plan) string {
 }
 
 // exactVersion matches a constraint that is one version, and separates it from an operator or a v.
-var exactVersion = lazyregexp.New(`^(=?\s*v?)(\d[\w.+-]*)$`)
+var exactVersion = lazyregexp.New(`^=?\s*v?(\d[\w.+-]*)$`)
 
 // exact returns the only version that a constraint allows, or "".
 func (r requirement) exact() string {
 	if match := exactVersion.FindStringSubmatch(r.Constraint); match != nil && !r.git.IsGit() {
-		if v, err := provider.ParseVersion(match[2]); err == nil {
+		if v, err := provider.ParseVersion(match[1]); err == nil {
 			return v.String()
 		}
 	}
 	return ""
-}
-
-// withExact returns an exact constraint with another version, in the same style.
-func (r requirement) withExact(version string) string {
-	return exactVersion.FindStringSubmatch(r.Constraint)[1] + version
 }

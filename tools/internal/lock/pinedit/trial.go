@@ -1,230 +1,137 @@
 package pinedit
 
 import (
-	"cmp"
+	"context"
 	"maps"
 	"slices"
+	"sync"
 
-	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// All edits are tried together, because a module's new release and that of a provider may need each other. If a directory then fails, and
-// the cause is not clear, its edits wait, and return one source at a time. That ends, since edits wait only once.
+// All edits are tried together, because a module's new release and that of a provider may need each other. Each failed trial drops at least
+// one edit, until the rest pass. An edit that was only a suspect then gets another trial, with the other suspects of its source.
 
-// state says whether an edit is in its file.
+// state says what has become of an edit.
 type state int
 
 const (
-	active state = iota
+	active    state = iota
+	suspected       // dropped, but perhaps through no fault of its own
 	refused
 )
 
-// cause is why an edit is refused.
+// cause is why an edit is dropped.
 type cause struct {
 	reason     string
 	err        error // in place of a reason
 	isConflict bool  // as in pin.Obstacle
+	rival      *edit // the edit that it has given way to, if any
 }
 
-func (edit *Edit) refuse(why cause) { edit.state, edit.cause = refused, why }
-
-func (e *Editor) active() []*Edit {
-	return xslices.Filter(e.edits, func(edit *Edit) bool { return edit.state == active })
+func (edit *edit) drop(to state, why cause) {
+	edit.state, edit.cause = to, why
+	debuglog.Print("dropped an edit", "file", edit.File, "line", edit.Line, "new", edit.New, "may_return", to == suspected,
+		"reason", why.reason, "error", why.err)
 }
 
-// IsSettled reports whether no edit waits for its trial.
-func (e *Editor) IsSettled() bool { return len(e.waiting) == 0 }
+func (e *editor) inState(s state) []*edit {
+	return xslices.Filter(e.edits, func(edit *edit) bool { return edit.state == s })
+}
 
-// wantedCall returns the call of a module after its edit.
-func (c change) wantedCall() fact.Module {
-	if c.git.IsGit() {
-		return fact.Module{Source: withRef(c.call.Source, c.text), Gathered: true, IsExact: true}
+// proposal returns the one for some edits.
+func (e *editor) proposal(edits []*edit) Proposal {
+	sources := map[string]string{}
+	for _, branch := range e.branches {
+		sources[branch] = ""
 	}
-	return fact.Module{Source: c.call.Source, Version: c.version, Gathered: true, IsExact: true}
-}
-
-// wantedSource returns the provider or the package that a requirement has after its edit.
-func (e *Editor) wantedSource(c change) string {
-	if !c.git.IsGit() || c.text == "" {
-		return c.Source
-	}
-	s, _ := module.ParseSource(c.wantedCall().Source, e.Plan.Now.Tool) // verifying reports an invalid one
-	return s.Package
-}
-
-// Wanted returns the packages that the edits ask for.
-func (e *Editor) Wanted() (providers []fact.Entry, modules []fact.Module) {
-	isListed := map[string]bool{}
-	for _, edit := range e.active() {
-		for _, c := range xslices.Filter(edit.changes, func(c change) bool { return c.text != "" }) {
-			key := c.Source + " " + c.call.Source + " " + c.version
-			switch {
-			case isListed[key]:
-			case c.Kind == pin.Provider:
-				providers = append(providers, fact.NewEntry(c.Source, c.version))
-			default:
-				modules = append(modules, c.wantedCall())
-			}
-			isListed[key] = true
+	maps.Copy(sources, e.Sources)
+	for _, edit := range e.edits { // the upgrade would refuse a version that the unedited constraint excludes, and hide the failure
+		if source := edit.changes[0].Source; edit.state != active && edit.cause.err != nil && sources[source] != "" {
+			delete(sources, source)
 		}
 	}
-	return providers, modules
+	return Proposal{Staged: stage(e.files(edits)), Sources: sources}
 }
 
-// RefuseFailed refuses the edits whose packages have failed.
-func (e *Editor) RefuseFailed(failures []pin.Failure) {
-	for _, edit := range e.active() {
-		for _, c := range edit.changes {
-			called, _ := module.ParseSource(c.call.Source, e.Plan.Now.Tool) // zero for a provider
-			for _, f := range failures {
-				isSameVersion := c.git.IsGit() || c.version == cmp.Or(f.Version, f.Constraint)
-				if c.text != "" && f.Source == e.wantedSource(c) && f.Subdir == called.Subdir && isSameVersion {
-					edit.refuse(cause{err: f.Err})
-				}
+// settle leaves only edits active that have passed a trial together. It fails if there is no plan even without them.
+func (e *editor) settle(ctx context.Context) error {
+	e.unedited = sync.OnceValue(func() Trial { return e.Try(e.proposal(nil)) })
+	if err := e.dropFailing(ctx); err != nil {
+		return err
+	}
+	// A module may need the new provider. And a provider may need the new module, if the old one has an upper bound.
+	for _, kind := range []pin.Kind{pin.Provider, pin.Module, pin.Provider} {
+		bySource := map[string][]*edit{}
+		for _, edit := range xslices.Filter(e.inState(suspected), func(edit *edit) bool { return edit.changes[0].Kind == kind }) {
+			bySource[edit.Source] = append(bySource[edit.Source], edit)
+		}
+		for _, source := range slices.Sorted(maps.Keys(bySource)) {
+			if err := e.retry(ctx, bySource[source]); err != nil {
+				return err
 			}
 		}
 	}
-	e.refuseUseless()
+	return context.Cause(ctx)
 }
 
-// Trial is the verified plan of the edited configuration.
-type Trial struct {
-	Plan       *pin.Plan
-	Objections func(*pin.Consumer) []pin.Objection
-	Err        error // if there is no plan
-}
-
-// Review judges the active edits by a trial, and reports whether the files must change for another one.
-func (e *Editor) Review(t Trial) (hasChanged bool) {
-	culprits, suspects := e.blame(t)
-	defer e.refuseUseless()
-	for edit, why := range culprits {
-		edit.refuse(why)
-	}
-	if len(culprits) > 0 {
-		return true
-	}
-	if len(suspects) == 0 {
-		return e.tryNext()
-	}
-	if tried := xslices.Filter(e.tried, func(edit *Edit) bool { _, ok := suspects[edit]; return ok }); len(tried) > 0 {
-		maps.DeleteFunc(suspects, func(edit *Edit, _ cause) bool { return !slices.Contains(tried, edit) })
-	}
-	providers, modules := map[string][]*Edit{}, map[string][]*Edit{}
-	for edit, why := range suspects {
-		if edit.refuse(why); edit.changes[0].Kind == pin.Provider {
-			providers[edit.Source] = append(providers[edit.Source], edit)
-		} else {
-			modules[edit.Source] = append(modules[edit.Source], edit)
+// dropFailing drops edits until the active ones pass.
+func (e *editor) dropFailing(ctx context.Context) error {
+	for len(e.inState(active)) > 0 {
+		b, err := e.tryActive(ctx)
+		if err != nil || len(b.causes) == 0 {
+			return err
 		}
-	}
-	if !e.hasWaited && len(providers)+len(modules) > 1 {
-		e.hasWaited = true
-		// A module may need the new provider. And a provider may need the new module, if the old one has an upper bound.
-		for _, groups := range []map[string][]*Edit{providers, modules, providers} {
-			for _, source := range slices.Sorted(maps.Keys(groups)) {
-				e.waiting = append(e.waiting, groups[source])
+		isComplete := len(e.inState(suspected)) == 0 // otherwise an edit may have failed only for lack of a suspect
+		for edit, why := range b.causes {
+			if b.isCertain && (isComplete || why.err != nil) {
+				edit.drop(refused, why)
+			} else {
+				edit.drop(suspected, why)
 			}
 		}
-		e.tryNext()
+		e.dropUseless()
 	}
-	return true
+	return nil
 }
 
-// tryNext activates the edits of the next source that waits, and reports whether there is one.
-func (e *Editor) tryNext() bool {
-	for len(e.waiting) > 0 {
-		e.tried, e.waiting = xslices.Filter(e.waiting[0], func(edit *Edit) bool { return edit.state != active }), e.waiting[1:]
-		for _, edit := range e.tried {
+// retry adds some suspects to the edits that have passed, and keeps those with which they still pass.
+func (e *editor) retry(ctx context.Context, suspects []*edit) error {
+	for _, edit := range suspects {
+		if rival := edit.cause.rival; rival == nil || rival.state != active {
 			edit.state = active
 		}
-		if len(e.tried) > 0 {
-			return true
+	}
+	for {
+		e.dropUseless()
+		if suspects = xslices.Filter(suspects, func(edit *edit) bool { return edit.state == active }); len(suspects) == 0 {
+			return nil
 		}
-	}
-	return false
-}
-
-// blame returns the edits that a trial shows to be wrong, and those that may be.
-func (e *Editor) blame(t Trial) (culprits, suspects map[*Edit]cause) {
-	culprits, suspects = map[*Edit]cause{}, map[*Edit]cause{}
-	suspectAll := func(reason string) {
-		for _, edit := range e.active() {
-			suspects[edit] = cmp.Or(suspects[edit], cause{reason: reason, isConflict: true})
+		b, err := e.tryActive(ctx)
+		if err != nil || len(b.causes) == 0 {
+			return err
 		}
-	}
-	if t.Err != nil {
-		suspectAll(t.Err.Error())
-		return nil, suspects
-	}
-	before, editsOf := map[string]*pin.Consumer{}, map[string][]*Edit{}
-	for _, c := range e.Plan.Consumers {
-		before[c.Name()] = c
-	}
-	for _, edit := range e.active() {
-		for _, dir := range edit.Dirs {
-			editsOf[dir] = append(editsOf[dir], edit)
-		}
-	}
-	for _, c := range xslices.Filter(t.Plan.Consumers, func(c *pin.Consumer) bool { return c.Config != nil && c.IsReported() }) {
-		edits, old := editsOf[c.LockDir()], before[c.Name()]
-		if len(edits) == 0 {
-			if old != nil && e.isCollateral(old, t.Plan, c) {
-				suspectAll("the edit would also change " + c.LockDir())
+		for _, edit := range xslices.Prefer(suspects, func(edit *edit) bool { return b.causes[edit] != cause{} }) {
+			if why, isBlamed := b.causes[edit]; isBlamed {
+				edit.cause = why
 			}
-			continue
-		}
-		objections := t.Objections(c)
-		for _, edit := range edits {
-			if why, isCertain := e.causeIn(objections, edit); isCertain {
-				culprits[edit] = why
-			} else if why = cmp.Or(why, e.missIn(t.Plan, c, edit)); why != (cause{}) {
-				suspects[edit] = why
-			}
+			edit.drop(suspected, edit.cause)
 		}
 	}
-	return culprits, suspects
 }
 
-// causeIn returns the objection to an edit's own source, or else one that any edit of the directory may have caused.
-func (e *Editor) causeIn(objections []pin.Objection, edit *Edit) (why cause, isCertain bool) {
-	var failure error // of a module's provider, which decides the exit code
-	for _, o := range xslices.Filter(objections, func(o pin.Objection) bool { return !o.IsOfCall }) {
-		failure = cmp.Or(failure, o.Err)
-		why = cmp.Or(why, cause{reason: o.Reason, err: o.Err, isConflict: true})
+// tryActive makes a trial of the active edits, and returns those that it speaks against.
+func (e *editor) tryActive(ctx context.Context) (blame, error) {
+	edits := e.inState(active)
+	debuglog.Print("trying edits in memory", "edits", len(edits))
+	t := e.Try(e.proposal(edits))
+	switch {
+	case ctx.Err() != nil:
+		return blame{}, context.Cause(ctx)
+	case t.Err != nil && e.unedited().Err != nil:
+		return blame{}, t.Err
 	}
-	for _, o := range objections {
-		if slices.ContainsFunc(edit.changes, func(c change) bool { return e.wantedSource(c) == o.Source }) {
-			if o.IsOfCall {
-				o.Err = cmp.Or(o.Err, failure)
-			}
-			return cause{reason: o.Reason, err: o.Err, isConflict: true}, true
-		}
-	}
-	return why, false
-}
-
-// missIn objects to the edit of a range that has not given a consumer the wanted version.
-func (e *Editor) missIn(p *pin.Plan, consumer *pin.Consumer, edit *Edit) cause {
-	for _, c := range edit.changes {
-		version := p.Versions[consumer].Find(c.Source, c.call.Site).Version
-		if c.consumer.Name() == consumer.Name() && c.text != "" && !c.git.IsGit() && version != "" && version != c.version {
-			return cause{reason: "even with the edit, a module's constraint or another obstacle keeps the directory at " + version}
-		}
-	}
-	return cause{}
-}
-
-// isCollateral reports whether the edits have reached a consumer that is not known to read them, as through a generated file.
-func (e *Editor) isCollateral(before *pin.Consumer, p *pin.Plan, after *pin.Consumer) bool {
-	if before.IsValid() && !after.IsValid() {
-		return true
-	}
-	isRemote := func(r requirement) bool { return r.isRemote }
-	had, has := slices.DeleteFunc(slices.Clone(e.requirements(before)), isRemote), slices.DeleteFunc(requirementsOf(p, after), isRemote)
-	mayChange := len(after.TemplateCalls()) > 0 && p.SelectsAllOf(after) // with the commit of its template's branch
-	return !mayChange && !slices.EqualFunc(had, has, func(a, b requirement) bool { return a.Requirement == b.Requirement })
+	return e.blame(t), nil
 }

@@ -39,16 +39,16 @@ func (r Request) evaluateUnits() (all []unit) {
 
 // reachedUnits returns the units that an edit must not change, but would: any argument of a unit outside --root, or the source of a
 // selected unit that has not asked for the edit.
-func (e *Editor) reachedUnits(edit *Edit) []unit {
-	if e.Units == nil || slices.Contains([]string{".tf", ".tofu"}, path.Ext(edit.File)) {
+func (e *editor) reachedUnits(next *edit) []unit {
+	if e.Units == nil || slices.Contains([]string{".tf", ".tofu"}, path.Ext(next.File)) {
 		return nil
 	}
-	_, text := e.texts([]*Edit{edit})
+	text := e.files([]*edit{next})[0].edited
 	return xslices.Filter(e.units(), func(u unit) bool {
-		if slices.Contains(edit.Dirs, u.dir) {
+		if slices.Contains(next.Dirs, u.dir) {
 			return false
 		}
-		edited := u.withEdit(edit.file, text)
+		edited := u.withEdit(next.file, text)
 		return edited.Source != u.now.Source || !u.isSelected && !edited.Equal(u.now)
 	})
 }

@@ -6,16 +6,18 @@ import (
 	"slices"
 )
 
-// IsReleaseTag reports whether the ref of a Git source has a three-part version.
-func (s Source) IsReleaseTag() bool { return s.IsGit() && s.IsRelease() && !IsCommit(s.git.ref) }
+// Tag is a ref that has the form of a version, such as v1, 1.2.0-rc1 or net/v1.2.0. Only the server knows whether it is a branch instead.
+type Tag struct {
+	Name    string // without refs/tags/
+	Prefix  string // such as net/
+	Numbers []int  // one to three
+	Suffix  string // such as -rc1
+}
 
-// TagVersion splits a ref such as refs/tags/net/v1.2.0-rc1 into its series, net/, and its version, 1.2.0-rc1. Both are empty for a ref
-// without a three-part version.
-func TagVersion(ref string) (series, version string) {
-	if match := fullTagPattern.FindStringSubmatch(tagOfRef(ref)); match != nil {
-		return match[1], match[2] + match[3]
-	}
-	return "", ""
+// ParseTag splits a ref as Upstream.NewerTags does. ok is false if it is no version.
+func ParseTag(ref string) (_ Tag, ok bool) {
+	tag, ok := parseVersionTag(tagOfRef(ref))
+	return Tag{tag.name, tag.prefix, tag.numbers, tag.suffix}, ok
 }
 
 // IsAncestor reports whether a commit of a Git source is another commit, or in its history. It downloads no file.

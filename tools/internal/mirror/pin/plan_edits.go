@@ -35,7 +35,8 @@ type Objection struct {
 	Reason string
 	Err    error // if something has failed
 
-	IsOfCall bool // it concerns a module call, so only an edit of that module block can have caused it
+	IsOfCall    bool // it concerns a module call, so only an edit of that module block can have caused it
+	IsDowngrade bool // it says only that a module lowers this provider, which naming the module allows
 }
 
 // Objections returns the reasons against the versions and modules that a verified plan gives a consumer, such as a failed package or an
@@ -62,6 +63,10 @@ func (c *Catalog) Objections(p *Plan, verified fact.Facts, consumer *Consumer) (
 		if use.hasFailed && o.Err == nil {
 			o.Reason = Short(use.Source, p.Now.Tool) + " cannot be locked"
 		}
+		if o.Err == nil && o.Reason == "" && h.isForcedDown(use) {
+			o.IsDowngrade, o.Reason = true, fmt.Sprintf("it would downgrade %s from %s to %s. To upgrade the module anyway, name it in --upgrade",
+				Short(use.Source, p.Now.Tool), use.Old, use.Version)
+		}
 		if o.Err != nil || o.Reason != "" {
 			all = append(all, o)
 		}
@@ -69,7 +74,7 @@ func (c *Catalog) Objections(p *Plan, verified fact.Facts, consumer *Consumer) (
 	return all
 }
 
-// whyUnwanted says why an ordinary upgrade would not give a use its new version, or returns "".
+// whyUnwanted says why an ordinary upgrade would not give a use its new version, or returns "". It leaves out downgrades.
 func (h holdFinder) whyUnwanted(c *Consumer, use Use) string {
 	name := Short(use.Source, h.Now.Tool)
 	switch {
@@ -83,8 +88,6 @@ func (h holdFinder) whyUnwanted(c *Consumer, use Use) string {
 		return ""
 	case slices.ContainsFunc(h.blockedByLink(c), func(linked Use) bool { return linked.Source == use.Source }):
 		return linkObstacle.Reason
-	case h.Upgrade.All && h.isForcedDown(use):
-		return fmt.Sprintf("it would downgrade %s from %s to %s. To upgrade the module anyway, name it in --upgrade", name, use.Old, use.Version)
 	}
 	if obstacle, loses := h.platformObstacle(use); loses {
 		return obstacle.Reason
@@ -92,10 +95,12 @@ func (h holdFinder) whyUnwanted(c *Consumer, use Use) string {
 	return ""
 }
 
-// isForcedDown reports whether a constraint downgrades a provider whose version the user has neither named nor excluded.
+// isForcedDown reports whether a constraint downgrades a provider in a bare --upgrade, and the user has neither named nor
+// excluded its version.
 func (h holdFinder) isForcedDown(use Use) bool {
 	isIntended := h.Upgrade.Sources[use.Source] != "" || h.Excluded.Has(use.Source, use.Old)
-	return !isIntended && compareVersions(use.Version, use.Old) < 0 && !use.Allows(use.Old)
+	isLower := use.Kind == Provider && isChange(use.Old, use.Version) && compareVersions(use.Version, use.Old) < 0
+	return h.Upgrade.All && !isIntended && isLower && !use.Allows(use.Old)
 }
 
 // outermost returns the call in the workspace's own files that leads to a nested call. It returns any other call unchanged.

@@ -44,6 +44,9 @@ func (v *Verifier) Close() {
 	}
 }
 
+// Restart prepares the Verifier for the choices of another configuration. It keeps the downloads and the locks on files.
+func (v *Verifier) Restart() { clear(v.contradictedByH1) }
+
 // Verify verifies the versions of a job, and writes nothing. In the mode Write, the report has the edits that record the result. In a
 // check, it has the differences between the files and that result.
 //
