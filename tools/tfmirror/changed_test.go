@@ -82,7 +82,7 @@ func TestChangedFlags(t *testing.T) {
 	w.write("live/target/BUILD.bazel", `tf_root_module(name = "tf", module = "//modules/app")`)
 	w.evaluate()
 	w.commit()
-	w.write("services/Main.java", "class Main {}\n")
+	w.write("services/common.tfvars", "size = 1\n")
 	w.git("add", ".")
 	w.expectToPlan("global live/dev/app modules/app live/prod/app")
 	w.expectToPlan("live/prod/app live/dev/app", "--root=//live/prod/...", "--root=//live/dev")

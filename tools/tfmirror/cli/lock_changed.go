@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"runtime/debug"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/lock/affected"
 	"rules_tf_mirror/tools/internal/lock/locktarget"
+	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets"
 )
@@ -43,6 +45,13 @@ func (env *environment) changed(ctx context.Context, flags lockFlags, o locktarg
 	}
 	if !flags.quiet {
 		env.warn(result.Warnings) // also with --json, whose reader is a script that would drop them
+	}
+	if len(result.Unread) > 0 && !flags.quiet {
+		examples, more := printable.Examples(result.Unread)
+		if more > 0 {
+			examples = append(examples, fmt.Sprintf("and %d more", more))
+		}
+		env.say("no directory is known to read these changed files: %s", strings.Join(examples, ", "))
 	}
 	if flags.survey {
 		return fact.Write(env.stdout, result.Survey())

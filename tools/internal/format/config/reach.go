@@ -23,12 +23,14 @@ type Reach struct {
 	Paths     []fileref.Path // that its expressions name
 	Unknown   []string       // the extension or "" of each file whose directory cannot be computed
 	Mentioned []string       // the absolute paths in its other text; see [Loader.MentionedPaths]
+	Written   []Written
 
 	Backend    *Backend // nil if it has none
 	References []Reference
 	Likely     []Reference // the References if no script overrides an uncertain variable; nil if there is no such variable
 
 	HasResources bool // it has a resource or a call
+	RunsProgram  bool // with data "external"
 }
 
 // reach returns that of a root whose calls have been followed. It is nil without Options.Reach.
@@ -38,6 +40,7 @@ func (l *Loader) reach(r *root) *Reach {
 	}
 	found := r.paths.Result()
 	reach := &Reach{Paths: found.Paths, Unknown: found.Unknown, HasResources: r.scope.module.hasResources()}
+	reach.Written, reach.RunsProgram = r.written, slices.Contains(r.types, "external")
 	if found.HasOpenSource || r.revisited > maxInstances {
 		reach.Unknown = append(reach.Unknown, "")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/partial"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -23,7 +24,9 @@ type Root struct {
 	References []config.Reference
 	Context    stateaddr.Context // of its references
 
-	OtherStates []stateaddr.State // that it may have instead, as with a file for -backend-config. Only Candidates uses them
+	// Resolve uses neither of these.
+	OtherStates []stateaddr.State // that it may have instead, as with a file for -backend-config
+	Partial     partial.Members   // of the unknown settings of State
 }
 
 // Link says that one root reads the state of another.
@@ -159,7 +162,7 @@ func text(arguments map[string]cty.Value, name string) (value string, isKnown bo
 func Describe(unresolved []Unresolved, list func(labels []string) string) (lines []string) {
 	readers := map[string][]string{}
 	for _, u := range unresolved {
-		line := fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why)
+		line := fmt.Sprintf("%s:%d: %s %s", u.File, u.Line, u.Address(), u.Why)
 		readers[line] = xslices.AppendNew(readers[line], u.Reader)
 	}
 	for _, line := range slices.Sorted(maps.Keys(readers)) {

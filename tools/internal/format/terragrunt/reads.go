@@ -1,6 +1,8 @@
 package terragrunt
 
 import (
+	"errors"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -23,16 +25,18 @@ type Reads struct {
 	Files     []string // that are read or looked for. Of a directory, only its existence counts
 	Patterns  []string // of fileset and mark_glob_as_read
 	Mentioned []string // files and directories that are passed on, as in an input or a hook's command
+	Guesses   []Guess  // for the paths that cannot be computed
+	Missing   []string // files that a function needs, and that no checkout has
+	Variables []string // the names that get_env asks for
 
-	HasUnknownFile          bool // the path of a file cannot be computed
-	HasUnknownConfiguration bool // and that file may be a part of another configuration
+	HasUnknownConfiguration bool // a file that cannot be told may be a part of its configuration
 }
 
 // Add adds the files of another evaluation.
 func (r *Reads) Add(other Reads) {
 	r.Files, r.Patterns = slices.Concat(r.Files, other.Files), slices.Concat(r.Patterns, other.Patterns)
-	r.Mentioned = slices.Concat(r.Mentioned, other.Mentioned)
-	r.HasUnknownFile = r.HasUnknownFile || other.HasUnknownFile
+	r.Mentioned, r.Guesses = slices.Concat(r.Mentioned, other.Mentioned), slices.Concat(r.Guesses, other.Guesses)
+	r.Missing, r.Variables = slices.Concat(r.Missing, other.Missing), slices.Concat(r.Variables, other.Variables)
 	r.HasUnknownConfiguration = r.HasUnknownConfiguration || other.HasUnknownConfiguration
 }
 
@@ -56,8 +60,15 @@ func (e *Evaluator) noteFile(path string) {
 var takesPath = lazyregexp.New(`^(file\w*|templatefile|sops_decrypt_file|read_(tfvars_file|terragrunt_config)|mark_(glob_)?as_read|` +
 	`find_in_parent_folders)$`)
 
-// traced returns a function that notes the files of each call, also if the function is not implemented or an argument is unknown.
-func (s *scope) traced(name string, f function.Function) function.Function {
+// traced returns a function that notes the files of each call in an expression, also if the function is not implemented or an argument is
+// unknown.
+func (s *scope) traced(expr hcl.Expression, call *hclsyntax.FunctionCallExpr, f function.Function) function.Function {
+	name := call.Name
+	if s.reads != nil && name == "get_env" && len(call.Args) > 0 {
+		if variable, isLiteral := hclfile.Literal(call.Args[0]); isLiteral {
+			s.reads.Variables = xslices.AppendNew(s.reads.Variables, variable)
+		}
+	}
 	if s.reads == nil || !takesPath.MatchString(name) && name != "run_cmd" {
 		return f
 	}
@@ -65,13 +76,13 @@ func (s *scope) traced(name string, f function.Function) function.Function {
 		VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true, AllowUnknown: true, AllowDynamicType: true},
 		Type:     function.StaticReturnType(cty.DynamicPseudoType),
 		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
-			s.noteCall(name, args)
+			s.noteCall(expr, name, args)
 			return f.Call(args)
 		},
 	})
 }
 
-func (s *scope) noteCall(name string, args []cty.Value) {
+func (s *scope) noteCall(expr hcl.Expression, name string, args []cty.Value) {
 	if name == "run_cmd" {
 		for _, text := range textsIn(cty.TupleVal(args)) {
 			s.reads.Mentioned = append(s.reads.Mentioned, s.candidates(text)...)
@@ -82,10 +93,19 @@ func (s *scope) noteCall(name string, args []cty.Value) {
 		args = args[:min(1, len(args))]
 	}
 	if !cty.TupleVal(args).IsWhollyKnown() {
-		s.noteUnknown(name)
+		for _, call := range hclfile.FunctionCalls(expr) { // the function does not know which of these has called it
+			if call.Name == name {
+				s.noteUnknown(call)
+			}
+		}
 		return
 	}
-	files := s.candidates(filepath.Join(textsIn(cty.TupleVal(args))...))
+	s.notePath(name, filepath.Join(textsIn(cty.TupleVal(args))...))
+}
+
+// notePath notes the argument of a function that takes a path.
+func (s *scope) notePath(name, argument string) {
+	files := s.candidates(argument)
 	switch name {
 	case "find_in_parent_folders", "read_terragrunt_config": // locate notes each file
 	case "fileset", "mark_glob_as_read":
@@ -94,15 +114,18 @@ func (s *scope) noteCall(name string, args []cty.Value) {
 		s.reads.Mentioned = append(s.reads.Mentioned, files...)
 	default:
 		s.reads.Files = append(s.reads.Files, files...)
+		if name != "fileexists" && s.env == unknownEnv && !slices.ContainsFunc(files, s.mayExist) {
+			s.reads.Missing = append(s.reads.Missing, files...)
+		}
 	}
 	if name == "templatefile" && slices.ContainsFunc(files, s.callsFileFunction) {
-		s.reads.HasUnknownFile = true
+		s.reads.Guesses = append(s.reads.Guesses, s.anyFile())
 	}
 }
 
-func (s *scope) noteUnknown(function string) {
-	s.reads.HasUnknownFile = true
-	s.reads.HasUnknownConfiguration = s.reads.HasUnknownConfiguration || function == "read_terragrunt_config"
+func (s *scope) mayExist(file string) bool {
+	_, err := s.locate(file)
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 func (s *scope) callsFileFunction(template string) bool {
@@ -129,7 +152,7 @@ func (s *scope) noteSkippedLoops(expr hcl.Expression, context *hcl.EvalContext) 
 		}
 		if collection, _ := s.budget.Evaluate(loop.CollExpr, context); !collection.IsKnown() {
 			for _, call := range calls {
-				s.noteUnknown(call.Name)
+				s.noteUnknown(call)
 			}
 		}
 	})

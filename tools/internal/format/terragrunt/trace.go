@@ -13,6 +13,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/hclfile"
+	"rules_tf_mirror/tools/internal/format/partial"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
@@ -27,6 +28,10 @@ type Trace struct {
 	MayBeExcluded bool // it has an exclude block, which may apply in some runs
 	NeedsValues   bool // that no stack file supplies, so it is a template
 
+	// These are for a source that cannot be computed.
+	Sources             []Guess // the directories that it may be
+	MayHaveRemoteSource bool
+
 	Dependencies []Dependency
 	Backend      *config.Backend // of remote_state; nil without one. Its Type is empty and its Settings are nil if they are unknown
 
@@ -39,6 +44,7 @@ type Trace struct {
 type Dependency struct {
 	Value
 	ReadsOutputs bool
+	Guesses      []Guess // of an unknown path; none if it may be any
 }
 
 // trace evaluates the rest of a unit. Locking is lazy, and never reaches a hook, an unused local or the settings of remote_state.
@@ -60,6 +66,9 @@ func (s *scope) trace(t *Trace, ofFiles map[string]cty.Value) {
 	}
 	merged, _ := s.merged()
 	t.IsExcluded, t.MayBeExcluded = s.isExcluded(), len(merged[blockKey{kind: "exclude"}]) > 0
+	if source := merged[terraformKey]["source"]; source.source().Unknown.IsSet() {
+		s.traceSources(t, source)
+	}
 	s.traceDependencies(t)
 	s.traceAutoinclude(t)
 	for i := 0; i < len(s.opened); i++ { // evaluating one file may open others
@@ -84,7 +93,8 @@ func (s *scope) isExcluded() bool {
 
 // ownPaths are the attributes whose paths Terragrunt uses itself, by the kind of their block. No program gets those as an argument.
 var ownPaths = map[string][]string{
-	"": {"download_dir"}, "terraform": {"source"}, "include": {"path"}, "dependency": {"config_path"}, "dependencies": {"paths"},
+	"extra_arguments": {"required_var_files", "optional_var_files"}, // see traceArguments
+	"":                {"download_dir"}, "terraform": {"source"}, "include": {"path"}, "dependency": {"config_path"}, "dependencies": {"paths"},
 	"before_hook": {"working_dir"}, "after_hook": {"working_dir"}, "error_hook": {"working_dir"}, "catalog": {"urls"},
 }
 
@@ -174,7 +184,8 @@ func (s *scope) traceArguments(t *Trace, b fields) {
 	}
 	for _, file := range files {
 		if file.Unknown.IsSet() {
-			t.HasUnknownFile, t.MaySetOthers = true, true
+			t.MaySetOthers = true
+			s.guessVariableFiles(t, b)
 		} else if real, err := s.locate(resolve(s.dir, file.Text)); err == nil {
 			t.VarFiles = append(t.VarFiles, real)
 		}
@@ -186,26 +197,50 @@ func (s *scope) traceArguments(t *Trace, b fields) {
 	t.MaySetOthers = t.MaySetOthers || !variables.IsKnown() || xslices.Any(maps.Keys(members(variables)), setsVariable)
 }
 
-// traceDependencies notes those of a file and its includes.
-func (s *scope) traceDependencies(t *Trace) {
-	merged, _ := s.merged()
-	var u Unit
-	for _, key := range slices.SortedFunc(maps.Keys(merged), blockKey.compare) {
-		if key.kind == "dependency" || key.kind == "dependencies" {
-			u.add(key.kind, merged[key], s.dir)
+// guessVariableFiles notes the files that an extra_arguments block may pass, if one of its paths or arguments cannot be computed.
+func (s *scope) guessVariableFiles(t *Trace, b fields) {
+	for _, name := range []string{"required_var_files", "optional_var_files", "arguments"} {
+		if b[name].evaluate().value.IsWhollyKnown() {
+			continue
 		}
-	}
-	for _, d := range u.Dependencies {
-		s.noteDependency(t, d, slices.Contains(u.OutputsFrom, d))
+		for _, text := range b[name].possibleTexts(cty.DynamicVal) {
+			if name == "arguments" {
+				start, isFile := strings.CutPrefix(text.Start(), "-var-file=")
+				if isOtherFlag := !isFile && strings.HasPrefix(start, "-") && !strings.HasPrefix(start, "-backend-config"); isOtherFlag {
+					continue
+				}
+				text = append(partial.Text{strings.TrimPrefix(start, "-backend-config=")}, text[1:]...)
+			}
+			t.Guesses = xslices.AppendNew(t.Guesses, s.guess(s.dir, text))
+		}
 	}
 }
 
-func (s *scope) noteDependency(t *Trace, d Value, readsOutputs bool) {
+// traceDependencies notes those of a file and its includes.
+func (s *scope) traceDependencies(t *Trace) {
+	merged, _ := s.merged()
+	for _, key := range slices.SortedFunc(maps.Keys(merged), blockKey.compare) {
+		if key.kind != "dependency" && key.kind != "dependencies" {
+			continue
+		}
+		var u Unit
+		u.add(key.kind, merged[key], s.dir)
+		for _, path := range u.Dependencies {
+			d := Dependency{Value: path, ReadsOutputs: len(u.OutputsFrom) > 0}
+			if path.Unknown.IsSet() && key.kind == "dependency" {
+				d.Guesses = xslices.Map(merged[key]["config_path"].possibleTexts(), func(text partial.Text) Guess { return s.guess(s.dir, text) })
+			}
+			s.noteDependency(t, d)
+		}
+	}
+}
+
+func (s *scope) noteDependency(t *Trace, d Dependency) {
 	if d.Text != "" {
 		d.Text = s.onDisk(d.Text)
 	}
-	if d != (Value{}) {
-		t.Dependencies = append(t.Dependencies, Dependency{d, readsOutputs})
+	if d.Value != (Value{}) {
+		t.Dependencies = append(t.Dependencies, d)
 	}
 }
 
@@ -223,7 +258,7 @@ func (s *scope) traceAutoinclude(t *Trace) {
 		stack.traceBlocks(t, append([]block{auto}, auto.nested...))
 		for _, b := range auto.nested {
 			if b.kind == "dependency" {
-				s.noteDependency(t, stack.siblingPath(stack.fieldsOf(b)["config_path"]).below(s.dir), true)
+				s.noteDependency(t, Dependency{Value: stack.siblingPath(stack.fieldsOf(b)["config_path"]).below(s.dir), ReadsOutputs: true})
 			} else {
 				t.HasUnknownConfiguration = true
 			}
@@ -258,13 +293,18 @@ func (s *scope) remoteState() (backend *config.Backend) {
 			continue
 		}
 		if backend == nil || !isDeep {
-			backend = &config.Backend{Settings: map[string]cty.Value{}}
+			backend = &config.Backend{Settings: map[string]cty.Value{}, Partial: partial.Members{}}
 		}
 		backend.Type = cmp.Or(b["backend"].text().Text, backend.Type)
 		if settings := b["config"].evaluate().value; settings.IsKnown() && backend.Settings != nil {
 			maps.Copy(backend.Settings, members(settings))
+			for name, setting := range members(settings) {
+				if delete(backend.Partial, name); !setting.IsKnown() {
+					backend.Partial[name] = b["config"].member(name).possibleTexts()
+				}
+			}
 		} else {
-			backend.Settings = nil
+			backend.Settings, backend.Partial = nil, nil
 		}
 	}
 	return backend
@@ -284,4 +324,31 @@ func Localize(value cty.Value, top string) cty.Value {
 		return cty.StringVal(text), nil
 	})
 	return localized
+}
+
+// KnownParts returns texts of a Trace or of a generated file with a gap in place of each placeholder. It adds those of the strings in an
+// object that Localize makes unknown. Their names begin with prefix.
+func KnownParts(texts partial.Members, prefix string, object cty.Value) partial.Members {
+	all := partial.Members{}
+	if object.Type() == cty.NilType || !object.IsKnown() {
+		object = cty.EmptyObjectVal
+	}
+	for name, value := range members(object) {
+		if value.IsKnown() && value.Type() == cty.String && !value.IsNull() && strings.Contains(value.AsString(), config.UnknownText) {
+			all[prefix+name] = []partial.Text{withGaps(partial.Text{value.AsString()})}
+		}
+	}
+	for name, possible := range texts {
+		all[name] = xslices.Map(possible, withGaps)
+	}
+	return all
+}
+
+var placeholder = lazyregexp.New(`(?i)` + regexp.QuoteMeta(filepath.ToSlash(anywhere)) + `|` + config.UnknownText)
+
+func withGaps(text partial.Text) (split partial.Text) {
+	for _, piece := range text {
+		split = append(split, strings.Split(placeholder.ReplaceAllString(piece, config.UnknownText), config.UnknownText)...)
+	}
+	return split
 }

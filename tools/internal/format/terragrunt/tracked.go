@@ -1,6 +1,7 @@
 package terragrunt
 
 import (
+	"iter"
 	"path/filepath"
 	"slices"
 
@@ -23,4 +24,15 @@ func NewTrackedFiles(dir string, names []string) TrackedFiles {
 func (f TrackedFiles) Has(file string) bool {
 	_, isListed := slices.BinarySearch(f.names, fsutil.Relative(f.dir, file))
 	return isListed && filepath.IsAbs(file)
+}
+
+// All yields the absolute path of each file.
+func (f TrackedFiles) All() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, name := range f.names {
+			if !yield(filepath.Join(f.dir, name)) {
+				return
+			}
+		}
+	}
 }

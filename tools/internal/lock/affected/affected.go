@@ -4,9 +4,10 @@
 // [Find] takes these steps:
 //
 //  1. Read the deployed directories, with the files and the states that each may read (deployed.go).
-//  2. Find the changed files of each: those that its directories own (owners.go), and those that its paths name (files.go).
-//  3. Add the changed versions (versions.go), and the files that nothing claims, which select all directories (reasons.go).
-//  4. Add the readers of the selected states, and sort the list by the same dependencies (graph.go).
+//  2. Find the changed files of each (files.go): those that its directories own (owners.go), and those that its paths name (query.go).
+//  3. Add the changed versions (versions.go), and the files that nothing claims (reasons.go). A script may pass those (scripts.go), or a
+//     build may make others of them (builds.go).
+//  4. Add the readers of the selected states (graph.go), and sort the list by the same dependencies (order.go).
 //
 // Each step looks its answers up in an index, so the time is linear. Package changeset compares the workspace with the revision, and
 // //:roots shares that. Paths are absolute, with slashes, unless they are the name of a directory in the result.
@@ -27,6 +28,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/lock/tgunits"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -65,13 +67,15 @@ const UnknownBackend = "unknown"
 
 // Selection has the deployed directories of a workspace, and the reason for each that is selected.
 type Selection struct {
-	Deleted []string // the directories that were deployed at the revision, and no longer are
+	Deleted []string // the directories that were deployed at the revision, and no longer are, unless a new one has their state
+	Unread  []string // the changed files that no directory is known to read, and no script to pass
 
 	workspace *workspace
 	all       []*deployed // sorted by name
 	reasons   map[string]string
 	isOwn     map[string]bool
 	graph     graph
+	stateless []string // the changed root modules without a backend
 	warnings  []string
 }
 
@@ -96,10 +100,24 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 		for _, d := range s.all {
 			s.reasons[d.name] = "there is no base"
 		}
+		s.stateless = xslices.Map(w.stateless, func(d *deployed) string { return d.name })
 		return s, nil
 	}
-	s.reasons, s.isOwn = w.reasons()
-	s.reasons, s.Deleted = s.graph.withReaders(s.reasons, s.all), w.deleted(ctx)
+	f := newFiles(w)
+	v, err := f.judge(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.reasons, s.isOwn, s.Unread = s.graph.withReaders(v.reasons, s.all), v.isOwn, v.unread
+	s.Deleted = w.withoutMoved(ctx, w.deleted(ctx))
+	for _, d := range w.stateless {
+		if first(f.ofModules(d)...) != "" {
+			s.stateless = append(s.stateless, d.name)
+		}
+	}
+	for _, d := range s.all {
+		debuglog.Print("directory to plan", "directory", d.name, "selected", s.reasons[d.name] != "", "because", s.reasons[d.name])
+	}
 	if w.changes.Unread() != nil {
 		s.warnings = append(s.warnings, w.changes.Unread().Error())
 	}
@@ -109,11 +127,12 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 // workspace is what the steps share.
 type workspace struct {
 	Options
-	top      string
-	changes  *changeset.Set // nil without a base
-	deployed []*deployed    // sorted by name
-	owners   owners
-	optional map[string]optionalValues
+	top       string
+	changes   *changeset.Set // nil without a base
+	deployed  []*deployed    // sorted by name
+	stateless []*deployed    // the root modules that are not deployed, because they have no backend
+	owners    owners
+	optional  map[string]optionalValues
 }
 
 func (w *workspace) path(name string) string     { return path.Join(w.top, name) }
@@ -162,6 +181,10 @@ func (s *Selection) List(rank func(dir string) int) (listed []Directory, warning
 			firstLine, _, _ := strings.Cut(d.err.Error(), "\n")
 			warnings = append(warnings, fmt.Sprintf("%s cannot be read in full, so its dependencies may be missing: %s", name, firstLine))
 		}
+	}
+	if dirs := xslices.Filter(s.stateless, func(dir string) bool { return rank(dir) >= 0 }); len(dirs) > 0 {
+		warnings = append(warnings, "these root modules are left out, because they have no backend: "+strings.Join(dirs, ", ")+
+			"\nTo deploy one, add a backend block")
 	}
 	return listed, slices.Concat(s.warnings, warnings)
 }

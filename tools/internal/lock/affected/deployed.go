@@ -24,6 +24,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/lock/tgunits"
+	"rules_tf_mirror/tools/internal/support/debuglog"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -40,11 +41,14 @@ type deployed struct {
 
 	modules []string // the directories whose files it loads or copies, with its own
 	copied  []string // those of them that Terragrunt copies with all their subdirectories
+	sources []string // those of them that Terragrunt may add these to
 	paths   []fileref.Path
+	written []config.Written
 	unknown []string // the extension or "" of each file whose directory cannot be computed
 	reads   terragrunt.Reads
 
 	flagFiles     []string // those of reads.Files that a flag names, in TF_CLI_ARGS* or extra_arguments
+	runsProgram   bool     // with data "external"
 	mayBeExcluded bool     // by an exclude block
 
 	providers, calls []string // the sources of its providers and of its remote modules, as far as they are known
@@ -54,7 +58,7 @@ type deployed struct {
 	err      error // why it is broken
 }
 
-// readDeployed sets w.deployed and w.owners.
+// readDeployed sets w.deployed, w.stateless and w.owners.
 func (w *workspace) readDeployed(ctx context.Context) error {
 	w.owners = newOwners(w)
 	w.optional = w.readOptionalValues()
@@ -65,6 +69,9 @@ func (w *workspace) readDeployed(ctx context.Context) error {
 	isSource := map[string]bool{}
 	for _, u := range units {
 		w.deployed, isSource[filepath.ToSlash(u.Source)] = append(w.deployed, w.ofUnit(u)), true
+		for _, source := range u.Possible {
+			isSource[filepath.ToSlash(source.Dir)] = isSource[filepath.ToSlash(source.Dir)] || source.IsNamed
+		}
 	}
 	dirs := xslices.Filter(w.Tree.Configured, func(d *buildtree.Directory) bool {
 		return !d.HasTerragruntFile() && !isTemplate[d.Path]
@@ -76,17 +83,35 @@ func (w *workspace) readDeployed(ctx context.Context) error {
 		}}
 	})
 	isLinked := w.Tree.LinkedConfiguration()
+	var others []*deployed
+	isUsed := map[string]bool{}
 	for i, read := range config.ReadAll(jobs) {
 		dir, d := dirs[i], w.ofModule(ctx, dirs[i], read)
 		isFragment := w.isFragment(dir.Path, read.Reach, isLinked)
 		isDeclared := len(d.targets) > 0 || dir.IsDeployed(&config.Directory{})
 		if hasBackend := read.HasBackend || d.State.Type != tfcli.Local; isDeclared || hasBackend && !isFragment && !isSource[w.path(d.name)] {
 			w.deployed = append(w.deployed, d)
+		} else if !hasBackend && looksLikeRoot(dir.Path, read) {
+			others = append(others, d)
 		}
+		maps.Copy(isUsed, xslices.Set(d.modules[1:]))
 	}
+	for _, d := range w.deployed {
+		maps.Copy(isUsed, xslices.Set(d.modules))
+		debuglog.Print("deployed directory", "directory", d.name, "program", d.program, "backend", d.State.Type, "evaluated", !d.isOpaque)
+	}
+	w.stateless = xslices.Filter(others, func(d *deployed) bool { return !isUsed[w.path(d.name)] })
 	slices.SortFunc(w.deployed, func(a, b *deployed) int { return strings.Compare(a.name, b.name) })
 	w.owners.noteDeployed(w, isLinked)
 	return nil
+}
+
+// looksLikeRoot reports whether a directory that nothing calls can be applied as it is. A published module configures no provider and needs
+// arguments, and its examples are not meant to last.
+func looksLikeRoot(dir string, read *config.Directory) bool {
+	isSample := func(name string) bool { return slices.Contains([]string{"example", "examples", "test", "tests"}, name) }
+	canRun := read.Reach.HasResources && (read.HasProviderBlock || !read.HasUnsetVariable())
+	return canRun && !slices.ContainsFunc(strings.Split(dir, "/"), isSample)
 }
 
 // isFragment reports whether a directory only lends its backend to others, which link to that file. One that has just lost its last
@@ -125,7 +150,7 @@ func (w *workspace) ofModule(ctx context.Context, dir *buildtree.Directory, read
 		}
 	}
 	backend := cmp.Or(read.Reach.Backend, &config.Backend{Type: tfcli.Local})
-	d.State = stateaddr.Locate(backend.Type, backend.Settings, d.Context)
+	d.State, d.Partial = stateaddr.Locate(backend.Type, backend.Settings, d.Context), backend.Partial
 	for _, values := range w.optional[w.path(dir.Path)].backends {
 		settings := map[string]cty.Value{}
 		maps.Copy(settings, backend.Settings)
@@ -157,13 +182,19 @@ func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 	d.modules = append(d.modules, d.copied...)
 	d.reads.Add(u.Reads)
 	if u.Source != "" {
-		d.modules, d.Context.Dir = append(d.modules, filepath.ToSlash(u.Source)), u.Source
+		d.sources = []string{filepath.ToSlash(u.Source)}
 	}
-	if u.Remote != "" {
+	for _, source := range u.Possible {
+		d.sources = append(d.sources, filepath.ToSlash(source.Dir))
+	}
+	d.modules, d.Context.Dir = append(d.modules, d.sources...), filepath.FromSlash(cmp.Or(cmp.Or(d.sources...), d.Context.Dir))
+	if u.Remote != "" || u.MayHaveRemoteSource {
 		d.calls = append(d.calls, u.Remote)
 	}
 	for _, name := range u.Relative {
-		d.reads.Mentioned = append(d.reads.Mentioned, filepath.Join(w.Tree.Abs(u.Dir), name), filepath.Join(d.Context.Dir, name))
+		for _, dir := range append([]string{w.path(u.Dir)}, d.sources...) {
+			d.reads.Mentioned = append(d.reads.Mentioned, path.Join(dir, name))
+		}
 	}
 	for _, dependency := range u.Dependencies { // the plan fails once that unit is deleted
 		d.reads.Files = append(d.reads.Files, dependency.Text)
@@ -171,8 +202,13 @@ func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 	backend := u.Backend
 	if u.Read != nil && u.Read.Reach != nil {
 		d.addConfiguration(u.Read)
-		d.addOwnPaths(w)
 		backend = cmp.Or(backend, u.Read.Reach.Backend)
+	}
+	for _, source := range u.Possible {
+		if source.Read.Reach != nil {
+			d.addConfiguration(source.Read)
+		}
+		d.isOpaque = d.isOpaque || source.Read.Reach == nil || len(source.Read.Errors) > 0
 	}
 	if u.Read != nil && len(u.Read.Errors) > 0 && !u.IsPartial { // beside a remote source, a call may lead into the package
 		d.err, d.isOpaque = cmp.Or(d.err, errors.New(u.Read.Errors[0])), true
@@ -188,7 +224,9 @@ func (w *workspace) ofUnit(u *tgunits.Deployment) *deployed {
 func (d *deployed) addConfiguration(read *config.Directory) {
 	reach := read.Reach
 	d.modules = append(d.modules, xslices.Map(reach.Modules, filepath.ToSlash)...)
-	d.paths, d.unknown, d.References, d.likely = reach.Paths, reach.Unknown, reach.References, reach.Likely
+	d.paths, d.unknown = slices.Concat(d.paths, reach.Paths), slices.Concat(d.unknown, reach.Unknown)
+	d.References, d.likely = slices.Concat(d.References, reach.References), slices.Concat(d.likely, reach.Likely)
+	d.written, d.runsProgram = slices.Concat(d.written, reach.Written), d.runsProgram || reach.RunsProgram
 	d.reads.Mentioned = append(d.reads.Mentioned, reach.Mentioned...)
 	for _, a := range slices.SortedFunc(maps.Keys(read.Constraints), provider.Address.Compare) {
 		d.providers = append(d.providers, a.String())
@@ -199,29 +237,18 @@ func (d *deployed) addConfiguration(read *config.Directory) {
 	}
 }
 
-// addOwnPaths repeats the paths of a unit's source for its own directories. Terragrunt merges them, so file("motd.md") may mean either.
-func (d *deployed) addOwnPaths(w *workspace) {
-	source := w.relative(d.Context.Dir)
-	for _, p := range slices.Clone(d.paths) {
-		if name, isInSource := buildtree.Below(source, p.Name); isInSource && source != d.name {
-			for _, dir := range d.copied {
-				p.Name = path.Join(w.relative(dir), name)
-				d.paths = append(d.paths, p)
-			}
-		}
-	}
-}
-
 // localize sets the state of a unit, and replaces Terragrunt's placeholders in its references. backend may be nil.
 func (d *deployed) localize(backend *config.Backend, checkout string) {
 	localized := func(values map[string]cty.Value) map[string]cty.Value {
 		return terragrunt.Localize(cty.ObjectVal(values), checkout).AsValueMap()
 	}
 	for _, r := range slices.Concat(d.References, d.likely) {
+		maps.Copy(r.Partial, terragrunt.KnownParts(r.Partial, "config.", r.Arguments["config"]))
 		maps.Copy(r.Arguments, localized(r.Arguments))
 	}
 	if backend != nil && backend.Settings != nil {
 		d.State = stateaddr.Locate(backend.Type, localized(backend.Settings), d.Context)
+		d.Partial = terragrunt.KnownParts(backend.Partial, "", cty.ObjectVal(backend.Settings))
 	} else if backend != nil {
 		d.State.Type = backend.Type
 	}

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/statelink"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -17,24 +18,29 @@ import (
 
 // graph has the dependencies between deployed directories, by their names.
 type graph struct {
-	known   statelink.Order // the links that are in no cycle
-	order   statelink.Order // those, and the guesses that close no cycle
-	cyclic  []statelink.Link
 	links   []statelink.Link             // a reader follows its upstream
 	guesses []statelink.Link             // likewise, unless that would close a cycle. They select nothing by themselves
 	reads   map[string][]string          // the upstreams of the links that read a state or outputs, by reader
-	readers map[string][]string          // those whose plan may change with a directory, or with a group
+	readers map[node][]node              // those whose plan may change with a directory, or with a group
 	doubts  map[string][]string          // warnings, by the directory whose dependency is unknown
 	groups  map[string][]statelink.Group // of the states that each directory may read
+
+	known  statelink.Order  // the links that are in no cycle
+	cyclic []statelink.Link // the other links
+	order  statelink.Order  // known, and the guesses that close no cycle
 }
 
-// groupPrefix begins the name of a group: a node that all its members lead to. With an edge for each pair of a member and a reader, the
-// graph would be quadratic. No directory has such a name.
-const groupPrefix = "\x00"
+// node is a directory, or a group that all its members lead to. With an edge for each pair of a member and a reader, the graph would be
+// quadratic.
+type node struct {
+	name    string
+	isGroup bool
+}
 
 func newGraph(top string, all []*deployed) graph {
-	g := graph{readers: map[string][]string{}, doubts: map[string][]string{}, groups: map[string][]statelink.Group{}}
-	g.reads = map[string][]string{}
+	g := graph{
+		reads: map[string][]string{}, readers: map[node][]node{}, doubts: map[string][]string{}, groups: map[string][]statelink.Group{},
+	}
 	g.addStates(all)
 	names := xslices.Map(all, func(d *deployed) string { return d.name })
 	isDeployed := xslices.Set(names)
@@ -49,7 +55,7 @@ func newGraph(top string, all []*deployed) graph {
 			if dependency.Unknown.IsSet() {
 				g.doubts[d.name] = append(g.doubts[d.name], fmt.Sprintf("%s:%d: the path of a dependency cannot be computed",
 					fsutil.Relative(top, dependency.File), dependency.Line))
-				g.addGroup(d.name, units)
+				g.addGroup(d.name, possibleUnits(top, dependency, units))
 				continue
 			}
 			for _, upstream := range unitsAt(fsutil.Relative(top, fsutil.RealPath(dependency.Text)), isDeployed, names) {
@@ -81,6 +87,25 @@ func (g graph) neighbors(name string) (upstream, unordered, likely []string) {
 		return buildtree.Sorted(xslices.Filter(all, isOther))
 	}
 	return upstream, others(possible), others(g.order[name])
+}
+
+// possibleUnits returns the units that the known parts of a dependency's path allow: a directory, its file, or a stack.
+func possibleUnits(top string, dependency terragrunt.Dependency, units statelink.Group) statelink.Group {
+	mayBeAny := func(g terragrunt.Guess) bool { return strings.Contains(g.Dir+g.Glob, ".hcl") || !fsutil.Exists(g.Dir) }
+	if len(dependency.Guesses) == 0 || slices.ContainsFunc(dependency.Guesses, mayBeAny) {
+		return units
+	}
+	guesses := xslices.Map(dependency.Guesses, func(g terragrunt.Guess) terragrunt.Guess {
+		return terragrunt.Guess{Dir: fsutil.RealPath(g.Dir), Glob: g.Glob}
+	})
+	mayMean := func(name string) bool {
+		dirs := slices.AppendSeq([]string{path.Join(top, name)}, parents(path.Join(top, name)))
+		return slices.ContainsFunc(guesses, func(g terragrunt.Guess) bool { return slices.ContainsFunc(dirs, g.Matches) })
+	}
+	if possible := xslices.Filter(units.Labels, mayMean); len(possible) > 0 {
+		return statelink.Group{Name: fmt.Sprintf("units %q", guesses), Labels: possible}
+	}
+	return units // the unknown part leads upward
 }
 
 // unitsAt returns the units that the path of a dependency means: a directory, its file, or a stack. all is sorted.
@@ -116,7 +141,7 @@ func (g *graph) addStates(all []*deployed) {
 		if upstream := nearestOf(namesakes.Labels, u.Reader); upstream != "" {
 			g.guesses = append(g.guesses, statelink.Link{Reader: u.Reader, Upstream: upstream})
 		} else if isInDoubt && !isGuessed[u.Reader] {
-			g.doubts[u.Reader] = append(g.doubts[u.Reader], fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why))
+			g.doubts[u.Reader] = append(g.doubts[u.Reader], fmt.Sprintf("%s:%d: %s %s", u.File, u.Line, u.Address(), u.Why))
 		}
 	}
 }
@@ -164,42 +189,43 @@ func (g *graph) add(l statelink.Link, readsOutputs bool) {
 	g.links = append(g.links, l)
 	if readsOutputs {
 		g.reads[l.Reader] = append(g.reads[l.Reader], l.Upstream)
-		g.readers[l.Upstream] = append(g.readers[l.Upstream], l.Reader)
+		g.readers[node{name: l.Upstream}] = append(g.readers[node{name: l.Upstream}], node{name: l.Reader})
 	}
 }
 
 // addGroup notes that a directory may read the state of any member of a group.
 func (g *graph) addGroup(reader string, group statelink.Group) {
-	name := groupPrefix + group.Name
+	through := node{name: group.Name, isGroup: true}
 	g.groups[reader] = append(g.groups[reader], group)
-	if len(g.readers[name]) == 0 {
+	if len(g.readers[through]) == 0 {
 		for _, member := range group.Labels {
-			g.readers[member] = append(g.readers[member], name)
+			g.readers[node{name: member}] = append(g.readers[node{name: member}], through)
 		}
 	}
-	g.readers[name] = append(g.readers[name], reader)
+	g.readers[through] = append(g.readers[through], node{name: reader})
 }
 
 // withReaders completes some reasons with the directories that read a selected state, transitively.
 func (g graph) withReaders(reasons map[string]string, all []*deployed) map[string]string {
-	var queue []string
+	var queue []node
 	for _, d := range all {
 		if reasons[d.name] != "" {
-			queue = append(queue, d.name)
+			queue = append(queue, node{name: d.name})
 		}
 	}
+	members := map[node]string{} // a selected one of each group
 	for ; len(queue) > 0; queue = queue[1:] {
 		upstream := queue[0]
 		for _, reader := range g.readers[upstream] {
 			switch {
-			case reasons[reader] != "":
+			case reader.isGroup && members[reader] == "":
+				members[reader] = upstream.name
+			case reader.isGroup || reasons[reader.name] != "":
 				continue
-			case strings.HasPrefix(reader, groupPrefix):
-				reasons[reader] = "it may read the state of " + upstream
-			case strings.HasPrefix(upstream, groupPrefix):
-				reasons[reader] = reasons[upstream]
+			case upstream.isGroup:
+				reasons[reader.name] = "it may read the state of " + members[upstream]
 			default:
-				reasons[reader] = "it reads the state of " + upstream
+				reasons[reader.name] = "it reads the state of " + upstream.name
 			}
 			queue = append(queue, reader)
 		}

@@ -64,6 +64,22 @@ func TestUpstreamsOfUnresolvedReferences(t *testing.T) {
 			"z/main.tf": backend("z"), "examples/demo.tfvars": `key = "demo"`, "a/terraform.tfvars": `key = "z"`,
 			"a/main.tf": backend("a") + "variable \"key\" {}\n" + readsState(`{ bucket = "states", key = var.key }`),
 		}, edit{"z/main.tf", "z a"}},
+		"a key that is known in part": {texts{
+			"z/main.tf": backend("prod/z"), "y/main.tf": backend("prod/y"),
+			"a/main.tf": backend("a") + "variable \"a\" {}\n" + readsState(`{ key = "${var.a}/z" }`),
+			"b/main.tf": backend("b") + "variable \"a\" {}\nlocals { all = { y = { key = \"${var.a}/y\" } } }\n" +
+				readsState("{ key = lookup(each.value, \"key\") }\n  for_each = var.a == 1 ? local.all : {}"),
+			"c/main.tf": backend("c") + readsState(`{ key = "env:/${terraform.workspace}/prod/z" }`),
+		}, edit{"z/main.tf", "z a c"}},
+		"a unit's key that is known in part": {texts{
+			"z/main.tf": "", "z/terragrunt.hcl": "remote_state {\n  backend = \"s3\"\n  config = { key = \"${get_env(\"A\")}/z\" }\n}\n",
+			"a/main.tf": backend("a") + readsKey("prod/z"), "b/main.tf": backend("b") + readsKey("prod/y"),
+		}, edit{"z/main.tf", "z a"}},
+		"ephemeral outputs": {texts{
+			"z/main.tf": "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { name = \"prod-z\" }\n  }\n}\n",
+			"a/main.tf": backend("a") + "ephemeral \"tfe_outputs\" \"it\" { workspace = \"prod-z\" }\n",
+			"b/main.tf": backend("b") + "data \"tfe_outputs\" \"it\" { workspace = \"${terraform.workspace}-y\" }\n",
+		}, edit{"z/main.tf", "z a"}},
 		"a variable file of a unit": {texts{
 			"z/main.tf": backend("z"), "a/terragrunt.hcl": unit("../source"), "a/prod.tfvars": `key = "z"`,
 			"source/main.tf": "variable \"key\" { default = \"other\" }\n" + readsState(`{ bucket = "states", key = var.key }`),

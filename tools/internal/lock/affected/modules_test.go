@@ -43,12 +43,12 @@ func TestRootModules(t *testing.T) {
 		edit{"examples/app/main.tf", ""}, edit{"README.md modules/app/README.md modules/app/app.tftest.hcl LICENSE", ""},
 		edit{"global/iam/shared.auto.tfvars", "global/dns global/iam"},
 		edit{"src/job/README.md", "global/jobs"}, edit{"scripts/hook.sh", "global/jobs"},
-		edit{"users/b.yaml", "global/iam"}, edit{"-users/a.yaml", "global/iam"}, edit{"users/notes.txt", all},
+		edit{"users/b.yaml", "global/iam"}, edit{"-users/a.yaml", "global/iam"}, edit{"users/notes.txt", "global/jobs"},
 		edit{"live/.terraform-version", live}, edit{"live/dev/.terraform-version", dev},
 		edit{"common.tfvars", all}, edit{"-common.tfvars", all}, edit{".bazelrc", all}, edit{"MODULE.bazel", ""},
 	)
 	r.ignore = []string{"services", "**/*.py", "*.tfvars"}
-	r.expect(edit{"services/web/Main.java common.tfvars", ""}, edit{"src/job/main.py", "global/jobs"}, edit{"users/notes.txt", all})
+	r.expect(edit{"services/web/Main.java common.tfvars", ""}, edit{"src/job/main.py", "global/jobs"}, edit{"users/notes.txt", "global/jobs"})
 	r.environ = process.Env{"TF_CLI_ARGS_plan=-var-file=../../../common.tfvars"}
 	r.expect(edit{"common.tfvars", live})
 
@@ -59,7 +59,7 @@ func TestRootModules(t *testing.T) {
 	}
 }
 
-// Whatever cannot be computed selects, and keeps no file from selecting the other directories.
+// Whatever cannot be computed selects.
 func TestUncomputablePaths(t *testing.T) {
 	t.Parallel()
 	variable := "variable \"name\" {}\n"
@@ -77,7 +77,7 @@ func TestUncomputablePaths(t *testing.T) {
 		edit{"other/main.tf", "other remote"},
 		edit{"other/data.txt", "anywhere archive nested other remote"},
 		edit{"policies/prod.json", "anywhere archive nested policy remote"},
-		edit{"common.txt", "anywhere archive nested other policy remote"},
+		edit{"common.txt", "anywhere archive nested remote"},
 	)
 }
 
@@ -87,6 +87,68 @@ func TestPathsInLoops(t *testing.T) {
 		"app/main.tf": backend("app") + gives(`[for name in ["app/motd.md", "other/a.txt"] : file("${path.module}/../${name}")]`),
 		"app/motd.md": "", "other/main.tf": backend("other"),
 	}).expect(edit{"app/motd.md", "app"}, edit{"other/a.txt", "app other"}, edit{"other/b.txt", "other"})
+}
+
+func TestPathsWithFewValues(t *testing.T) {
+	t.Parallel()
+	const variable = "variable \"a\" {}\n"
+	newRepository(t, texts{
+		"z/main.tf": backend("z"),
+		"either/main.tf": backend("either") + variable + "locals { name = var.a ? \"../z/one.md\" : \"../z/two\" }\n" +
+			gives("file(local.name)"),
+		"loop/main.tf": backend("loop") + "resource \"a\" \"b\" {\n  for_each = { a = \"../z/code\" }\n  source_dir = each.value\n}\n",
+	}).expect(edit{"z/one.md", "either"}, edit{"z/two", "either z"}, edit{"z/code/main.py", "loop z"}, edit{"z/other", "z"})
+}
+
+// A path that comes from a YAML file may mean the reader's documentation, but not that of others.
+func TestDocumentationAsData(t *testing.T) {
+	t.Parallel()
+	const forEach = "  for_each = yamldecode(file(\"files.yaml\"))\n"
+	newRepository(t, texts{
+		"teams/main.tf":  backend("teams") + "resource \"terraform_data\" \"a\" {\n" + forEach + "  input = file(each.value)\n}\n",
+		"caller/main.tf": backend("caller") + "module \"m\" {\n" + forEach + "  source = \"../module\"\n  path = each.value\n}\n",
+		"module/main.tf": "variable \"path\" {}\n" + gives("file(var.path)"), "teams/inner/main.tf": backend("inner"),
+		"unit/terragrunt.hcl": `inputs = { a = file(get_env("A")) }`, "unit/main.tf": "",
+	}).expect(
+		edit{"teams/files/CODEOWNERS", "teams"}, edit{"caller/a.md", "caller"}, edit{"module/a.md", "caller"}, edit{"unit/a.md", "unit"},
+		edit{"README.md teams/inner/README.md", ""},
+	)
+}
+
+func TestRootModuleWithoutBackend(t *testing.T) {
+	t.Parallel()
+	const resource = "resource \"terraform_data\" \"a\" {}\n"
+	r := newRepository(t, texts{"app/main.tf": backend("app") + calls("../called"), "unchanged/main.tf": resource})
+	r.write(texts{
+		"queue/main.tf": resource, "called/main.tf": resource, "examples/a/main.tf": resource,
+		"library/main.tf": resource + "variable \"a\" {}",
+	})
+	s, err := r.find("HEAD")
+	r.must(err)
+	_, warnings := s.List(func(string) int { return 0 })
+	_, outside := s.List(func(dir string) int { return map[string]int{"queue": -1}[dir] })
+	if !slices.Equal(s.stateless, []string{"queue"}) || len(warnings) != 1 || len(outside) != 0 {
+		t.Errorf("got %q with the warnings %q, and %q without that directory", s.stateless, warnings, outside)
+	}
+}
+
+func TestMovedDirectories(t *testing.T) {
+	t.Parallel()
+	state := func(key string) string {
+		return "remote_state {\n  backend = \"s3\"\n  config = { bucket = \"a\", key = " + key + " }\n}\n"
+	}
+	partial := func(key string) string { return "terraform {\n  backend \"s3\" {\n    key = \"" + key + "\"\n  }\n}\n" }
+	r := newRepository(t, texts{
+		"module/main.tf": "", "root.hcl": state("path_relative_to_include()"), "dev/main.tf": partial("app"), "prod/main.tf": partial("app"),
+		"old/fixed/main.tf": backend("fixed"), "old/partial/main.tf": partial("net"), "old/edited/main.tf": backend("before"),
+		"old/local/main.tf": "terraform {\n  backend \"local\" {}\n}\n", "old/unit/terragrunt.hcl": unit("../../module", state(`"unit"`)),
+		"old/by-path/terragrunt.hcl": unit("../../module", includesRoot),
+	})
+	r.git("mv", "old", "new")
+	r.write(texts{"new/edited/main.tf": backend("after"), "dev": gone})
+	if _, _, deleted := r.list("HEAD"); !slices.Equal(deleted, []string{"dev", "old/by-path", "old/edited", "old/local"}) {
+		t.Errorf("got the deleted directories %q", deleted)
+	}
 }
 
 // A script may pass such a file to any directory, whoever else mentions or stands beside it.

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // kind is what a changed file is to a plan.
@@ -27,13 +28,21 @@ const (
 	leftover           // an untracked cache of a tool
 )
 
+func (k kind) String() string {
+	return [...]string{"data", "configuration", "documentation", "locked versions", "leftover"}[k]
+}
+
+// isInCache reports whether a path is or lies in what Terraform or Terragrunt writes by itself.
+func (w *workspace) isInCache(name string) bool {
+	return slices.ContainsFunc(strings.Split(w.relative(name), "/"), func(element string) bool {
+		return slices.Contains(filekind.ToolDirectories, element) || element == terragrunt.StackDir || element == buildtree.DependencyLock
+	})
+}
+
 func (w *workspace) kindOf(file string) kind {
 	name := path.Base(file)
-	isCache := func(element string) bool {
-		return slices.Contains(filekind.ToolDirectories, element) || element == terragrunt.StackDir || element == buildtree.DependencyLock
-	}
 	switch {
-	case w.changes.IsUntracked(file) && slices.ContainsFunc(strings.Split(w.relative(file), "/"), isCache):
+	case w.changes.IsUntracked(file) && w.isInCache(file):
 		return leftover
 	case w.changes.IsCompared(file), name == tfversions.FileName:
 		return lockData
@@ -137,4 +146,9 @@ func (o owners) modulesBelow(top string) (dirs []string) {
 		}
 	}
 	return dirs
+}
+
+// isInDeployedBelow reports whether a file lies in a deployed directory below top.
+func (o owners) isInDeployedBelow(top, file string) bool {
+	return xslices.Any(parents(file), func(dir string) bool { return o.isDeployed[dir] && dir != top && isWithin(top, dir) })
 }

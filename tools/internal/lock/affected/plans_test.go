@@ -71,8 +71,11 @@ func (g *generator) module(dir string, shared int, more ...string) (text string)
 
 const sharedModules = 3
 
+// A build copies code, which no configuration names, to built, which Git ignores.
+const code, built = "services/web/code.txt", "dist/web.txt"
+
 func generate(random *rand.Rand) *generator {
-	g := &generator{Rand: random, files: texts{"README.md": "0!"}}
+	g := &generator{Rand: random, files: texts{"README.md": "0!", code: "0!", "dist/.gitignore": path.Base(built)}}
 	for _, dir := range []string{"data/a", "data/b", "live/r0", "live/r3", "modules/m1"} {
 		g.data = append(g.data, dir+"/one.txt", dir+"/README.md")
 	}
@@ -93,6 +96,9 @@ func generate(random *rand.Rand) *generator {
 			text += fmt.Sprintf("data \"terraform_remote_state\" \"it\" {\n  backend = \"local\"\n"+
 				"  config = { path = \"../../%s/terraform.tfstate\" }\n}\n", g.pick(g.dirs))
 			values = append(values, "data.terraform_remote_state.it.outputs.v")
+		}
+		if i == 0 || g.IntN(5) == 0 {
+			values = append(values, `filesha1("${path.module}/../../`+built+`")`)
 		}
 		g.files[dir+"/main.tf"], g.dirs = text+g.module(dir, sharedModules, values...), append(g.dirs, dir)
 	}
@@ -134,21 +140,27 @@ func TestEditsAgainstPlans(t *testing.T) {
 		}
 		return hasChanges
 	}
+	build := func() { r.write(texts{built: fsutil.Load(filepath.Join(r.dir, code))}) }
+	build()
 	for _, dir := range g.dirs {
 		run(dir, "init")
 		run(dir, "apply", "-auto-approve")
 	}
 	editable := xslices.Filter(slices.Sorted(maps.Keys(g.files)), func(name string) bool { return strings.Contains(g.files[name], "0!") })
 	differed := 0
-	for range *planEdits {
+	for i := range *planEdits {
 		name := g.pick(editable)
+		if i == 0 {
+			name = code
+		}
 		text := strings.Replace(fsutil.Load(filepath.Join(r.dir, name)), "0!", "00!", 1)
-		if strings.HasSuffix(name, ".txt") && g.IntN(3) == 0 {
+		if strings.HasSuffix(name, ".txt") && name != code && g.IntN(3) == 0 {
 			name = path.Join(path.Dir(name), fmt.Sprint(g.Uint32(), ".txt"))
 		}
 		r.write(texts{name: text})
 		r.commit()
 		listed, _, _ := r.list("HEAD~")
+		build() // a pipeline selects first
 		for _, dir := range g.dirs {
 			if !run(dir, "plan", "-detailed-exitcode") {
 				continue

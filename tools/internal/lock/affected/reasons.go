@@ -8,43 +8,73 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/filekind"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/format/toolfile"
-	"rules_tf_mirror/tools/internal/lock/affected/changeset"
-	"rules_tf_mirror/tools/internal/lock/buildtree"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// reasons returns why each directory is selected, without regard to the states that it reads.
-func (w *workspace) reasons() (_ map[string]string, isOwn map[string]bool) {
-	f, reasons, isOwn := newFiles(w), map[string]string{}, map[string]bool{}
-	anyInput, versionFiles := xslices.Find(w.changes.Changed, f.isInput), w.versionFiles(f)
-	for _, d := range w.deployed {
-		reason := cmp.Or(w.changes.Describe(f.of(d)), w.versionsReason(d), w.changes.Describe(above(versionFiles, w.path(d.name))))
-		if doubt := cmp.Or(w.changes.Describe(anyInput), w.changes.OfAnyPackage()); reason == "" && d.isOpaque && doubt != "" {
-			reason = doubt + ", and this configuration cannot be evaluated"
-		}
-		reasons[d.name], isOwn[d.name] = reason, f.hasOwnChange(d)
-	}
-	all := cmp.Or(w.changes.All, w.changes.Terragrunt)
-	if file := xslices.Find(w.changes.Changed, f.isUnclaimed); file != "" { // only now are all claims known
-		all = cmp.Or(all, w.changes.Describe(file)+", and no directory is known to read it")
-	}
-	for name, reason := range reasons {
-		reasons[name] = cmp.Or(reason, all)
-	}
-	return reasons, isOwn
+// verdicts is what the changes mean, without regard to the states that directories read.
+type verdicts struct {
+	reasons map[string]string // by directory; empty if it is not selected
+	isOwn   map[string]bool   // as in survey.Directory
+	unread  []string          // as in Selection
 }
 
-// hasOwnChange reports whether a directory's own files have changed. Its record counts only by itself, because a new provider in a shared
-// module changes the records of all callers.
-func (f *files) hasOwnChange(d *deployed) bool {
-	if f.of(d) == "" {
+// judge finds the changes of each directory. Only then is it known which files nothing claims, and those select further directories.
+func (f *files) judge(ctx context.Context) (verdicts, error) {
+	v := verdicts{reasons: map[string]string{}, isOwn: map[string]bool{}}
+	versionFiles, matches := f.versionFiles(), map[*match]bool{}
+	for _, m := range versionFiles {
+		matches[m] = true
+	}
+	anyInput := xslices.Find(f.changes.Changed, f.isInput)
+	for _, d := range f.deployed {
+		found := f.of(d)
+		for _, m := range found {
+			matches[m] = true
+		}
+		file := first(found...)
+		reason := cmp.Or(f.changes.Describe(file), f.versionsReason(d), f.changes.Describe(above(versionFiles, f.path(d.name))))
+		if doubt := cmp.Or(f.changes.Describe(anyInput), f.changes.OfAnyPackage()); reason == "" && d.isOpaque && doubt != "" {
+			reason = doubt + ", and this configuration cannot be evaluated"
+		}
+		v.reasons[d.name], v.isOwn[d.name] = cmp.Or(reason, f.changes.All, f.changes.Terragrunt), f.hasOwnChange(d, file != "")
+	}
+	isClaimed, isMatched := claimsOf(matches)
+	unclaimed := xslices.Filter(f.changes.Changed, func(file string) bool { return !isClaimed[file] && f.isFree(file) })
+	ofScripts, others, err := f.passedByScripts(ctx, unclaimed)
+	if err != nil {
+		return v, err
+	}
+	ofBuilds := f.builtFrom(ctx, others)
+	for name, reason := range v.reasons {
+		v.reasons[name] = cmp.Or(reason, ofScripts[name], ofBuilds[name])
+	}
+	v.unread = xslices.Map(xslices.Filter(others, func(file string) bool { return !isMatched[file] }), f.relative)
+	return v, nil
+}
+
+// claimsOf returns the files that some directory is known to own or read, and those that at least a guess matches.
+func claimsOf(matches map[*match]bool) (isClaimed, isMatched map[string]bool) {
+	isClaimed, isMatched = map[string]bool{}, map[string]bool{}
+	for m := range matches {
+		for _, file := range m.files {
+			isClaimed[file], isMatched[file] = isClaimed[file] || m.isClaimed, true
+		}
+	}
+	return isClaimed, isMatched
+}
+
+// isFree reports whether a script may pass a changed file to any directory. An untracked file is more likely what a sign-in step or a cache
+// has left.
+func (f *files) isFree(file string) bool {
+	return f.isInput(file) && f.owners.of(file) == "" && !f.changes.IsUntracked(file) && !f.isIgnored(file)
+}
+
+// hasOwnChange reports whether a directory's own files have changed. Its record counts only if no file that it uses has changed, because a
+// new provider in a shared module changes the records of all callers.
+func (f *files) hasOwnChange(d *deployed, usesChangedFile bool) bool {
+	if !usesChangedFile {
 		change := f.changes.RecordChangeOf(f.path(d.name))
 		return !current(change.Old).Equal(current(change.Now))
 	}
@@ -58,12 +88,6 @@ func (f *files) hasOwnChange(d *deployed) bool {
 	})
 }
 
-// isUnclaimed reports whether a changed file may concern any directory, as a -var-file of a script does. An untracked file is more likely
-// what a sign-in step or a cache has left.
-func (f *files) isUnclaimed(file string) bool {
-	return !f.isClaimed[file] && f.isInput(file) && !f.changes.IsUntracked(file) && !f.isIgnored(file)
-}
-
 // isIgnored reports whether --ignore matches a file.
 func (w *workspace) isIgnored(file string) bool {
 	name := w.relative(file)
@@ -72,55 +96,25 @@ func (w *workspace) isIgnored(file string) bool {
 	})
 }
 
-// versionFiles returns and claims the changed files that choose a version of Terraform, by the directory that they apply to.
-func (w *workspace) versionFiles(f *files) map[string]string {
-	byDir := map[string]string{}
-	for _, file := range w.changes.Changed {
-		if dir, isVersionFile := toolfile.DirOf(fsutil.Relative(w.changes.Top, file)); isVersionFile {
-			byDir[path.Join(w.changes.Top, dir)], f.isClaimed[file] = file, true
-		}
-	}
-	for _, link := range w.changes.Links {
-		if dir, isVersionFile := toolfile.DirOf(fsutil.Relative(w.changes.Top, link)); isVersionFile {
-			dir = path.Join(w.changes.Top, dir)
-			byDir[dir] = cmp.Or(byDir[dir], f.find(query{name: link, isExact: true}))
+// versionFiles returns the changed files that choose a version of Terraform, by the directory that they apply to.
+func (f *files) versionFiles() map[string]*match {
+	byDir := map[string]*match{}
+	for _, file := range slices.Concat(f.changes.Changed, f.changes.Links) {
+		if dir, isVersionFile := toolfile.DirOf(fsutil.Relative(f.changes.Top, file)); isVersionFile {
+			dir = path.Join(f.changes.Top, dir)
+			byDir[dir] = cmp.Or(byDir[dir], &match{isClaimed: true})
+			byDir[dir].files = append(byDir[dir].files, f.find(query{kind: lookedUp, name: file}).files...)
 		}
 	}
 	return byDir
 }
 
-// above returns the value of a directory, or of the nearest one above it that has a value.
-func above(byDir map[string]string, dir string) string {
-	value := byDir[dir]
-	for parent := range parents(dir) {
-		value = cmp.Or(value, byDir[parent])
-	}
-	return value
-}
-
-// deleted returns the directories that were deployed at the revision, and no longer are. Their states may still have resources.
-func (w *workspace) deleted(ctx context.Context) (dirs []string) {
-	hasBackend := func(dir string) bool {
-		return slices.ContainsFunc(fsutil.Names(dir), func(name string) bool {
-			file := path.Join(dir, name)
-			return filekind.IsUnitFile(name) || definesDirectory(name) && config.BackendInText(file, changeset.ReadText(file)) != ""
-		})
-	}
-	for _, file := range changeset.Below(w.changes.Changed, w.top) {
-		dir, name := path.Dir(file), path.Base(file)
-		if !definesDirectory(name) || w.owners.isDeployed[dir] || w.changes.Status(file) == git.Added {
-			continue
-		}
-		wasUnit := w.changes.Status(file) == git.Deleted && !filekind.IsConfiguration(name, provider.OpenTofu) && !w.owners.hasDeployedBelow[dir]
-		if wasUnit || config.BackendInText(file, w.changes.OldText(ctx, file)) != "" && !hasBackend(dir) {
-			dirs = append(dirs, w.relative(dir))
+// above returns a changed file for a directory, or for the nearest one above it that has one.
+func above(byDir map[string]*match, dir string) (file string) {
+	for _, dir := range slices.AppendSeq([]string{dir}, parents(dir)) {
+		if m := byDir[dir]; m != nil {
+			file = cmp.Or(file, first(m))
 		}
 	}
-	for dir, change := range w.changes.RecordChanges() {
-		wasGenerated := change.Old != nil && change.Old.Role == tfversions.GeneratedUnit && len(current(change.Old)) > 0
-		if wasGenerated && !w.owners.isDeployed[dir] {
-			dirs = append(dirs, w.relative(dir))
-		}
-	}
-	return buildtree.Sorted(dirs)
+	return file
 }

@@ -75,6 +75,31 @@ func TestUncomputableUnits(t *testing.T) {
 	)
 }
 
+func TestUnitsThatAreKnownInPart(t *testing.T) {
+	t.Parallel()
+	source := func(expression string) string { return "terraform {\n  source = " + expression + "\n}\n" }
+	newRepository(t, texts{
+		"modules/stable/main.tf": calls("../inner"), "modules/next/main.tf": "terraform {\n  backend \"s3\" {}\n}\n",
+		"modules/inner/main.tf": "",
+		"flavors/a/main.tf":     "", "plain/main.tf": "", "z/main.tf": backend("z"), "z/dev.hcl": "locals {}",
+		"dev/vpc/terragrunt.hcl": unit("../../plain"),
+		"dev/db/terragrunt.hcl":  unit("../../plain"),
+		"either/terragrunt.hcl":  source(`get_env("A") == "prod" ? "../modules/stable" : "../modules//next"`),
+		"remote/terragrunt.hcl":  source(`"${get_env("A") == "" ? "git::https://acme.dev/a?ref=${get_env("B")}" : "../modules/next"}"`),
+		"flavor/terragrunt.hcl":  source(`"../flavors/${get_env("A")}"`),
+		"file/terragrunt.hcl":    unit("../plain", `inputs = { a = file("../z/${get_env("A")}.json") }`),
+		"found/terragrunt.hcl":   unit("../plain", `inputs = { a = file(find_in_parent_folders("z/${get_env("A")}.yaml")) }`),
+		"config/terragrunt.hcl":  unit("../plain", `locals { a = read_terragrunt_config("../z/${get_env("A")}.hcl") }`),
+		"values/terragrunt.hcl": source("\"../plain\"\n  extra_arguments \"a\" {\n" +
+			"    optional_var_files = [\"../z/${get_env(\"A\")}.tfvars\"]\n  }"),
+		"reader/terragrunt.hcl": unit("../plain", dependsOn(`../${local.a}/vpc`), `locals { a = get_env("A") }`),
+	}).expect(
+		edit{"modules/inner/main.tf", "either"}, edit{"modules/next/main.tf", "either remote"}, edit{"flavors/a/main.tf", "flavor"},
+		edit{"z/a.json", "file z"}, edit{"z/a.yaml", "found z"}, edit{"z/dev.hcl", "config z"}, edit{"z/a.tfvars", "values z"},
+		edit{"dev/vpc/terragrunt.hcl", "dev/vpc reader"}, edit{"dev/db/terragrunt.hcl", "dev/db"},
+	)
+}
+
 func TestUnitsThatNeverRun(t *testing.T) {
 	t.Parallel()
 	exclude := func(condition string) string { return "exclude {\n  if = " + condition + "\n  actions = [\"all\"]\n}" }

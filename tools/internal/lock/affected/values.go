@@ -31,7 +31,7 @@ func (w *workspace) readOptionalValues() map[string]optionalValues {
 	for _, d := range w.Tree.All {
 		for _, name := range d.Files {
 			isLoaded := definesDirectory(name) || filekind.IsAutoLoaded(name) && w.owners.isConfigured[w.path(d.Path)]
-			isBackend := strings.Contains(path.Base(d.Path)+name, "backend") && slices.Contains(backendExtensions, path.Ext(name))
+			isBackend := isBackendFile(path.Join(d.Path, name))
 			if isLoaded || !isBackend && !holdsValues(name) {
 				continue
 			}
@@ -59,7 +59,11 @@ func (w *workspace) readOptionalValues() map[string]optionalValues {
 	return all
 }
 
-var backendExtensions = []string{".tfbackend", ".hcl", ".conf", ".config", ".tfvars"}
+// isBackendFile reports whether a path has the name of a file for -backend-config, such as prod.tfbackend or backends/prod.hcl.
+func isBackendFile(file string) bool {
+	hasExtension := slices.Contains([]string{".tfbackend", ".hcl", ".conf", ".config", ".tfvars"}, path.Ext(file))
+	return hasExtension && strings.Contains(path.Base(path.Dir(file))+path.Base(file), "backend")
+}
 
 // holdsValues reports whether a file has the name of one for -var-file or -backend-config.
 func holdsValues(name string) bool {

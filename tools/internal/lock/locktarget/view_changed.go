@@ -3,7 +3,6 @@ package locktarget
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -22,6 +21,7 @@ import (
 type Changed struct {
 	Directories []affected.Directory // in the order of their dependencies
 	Deleted     []string
+	Unread      []string // as in affected.Selection
 	Deployed    int      // how many directories --root selects, changed or not
 	Warnings    []string // without those about Deleted
 
@@ -57,18 +57,16 @@ func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions
 	if err != nil {
 		return nil, err
 	}
-	consumers := map[string]*pin.Consumer{}
-	for _, dir := range slices.Concat(selection.Names(), selection.Deleted) {
-		consumers[dir] = &pin.Consumer{Dir: dir, Unmanaged: targets[dir]}
-	}
-	patterns, err := patternsOfChanged(roots, slices.Collect(maps.Values(consumers)))
+	consumer := func(dir string) *pin.Consumer { return &pin.Consumer{Dir: dir, Unmanaged: targets[dir]} }
+	patterns, err := patternsOfChanged(roots, xslices.Map(slices.Concat(selection.Names(), selection.Deleted), consumer))
 	if err != nil {
 		return nil, err
 	}
-	rank := func(dir string) int { return rankOf(consumers[dir], patterns) }
+	rank := func(dir string) int { return rankOf(consumer(dir), patterns) }
 	isSelected := func(dir string) bool { return rank(dir) >= 0 }
 	result := &Changed{Deleted: xslices.Filter(selection.Deleted, isSelected), Deployed: xslices.Count(selection.Names(), isSelected)}
 	result.Directories, result.Warnings = selection.List(rank)
+	result.Unread = selection.Unread
 	result.Survey = func() survey.Survey {
 		return survey.Survey{Directories: selection.Survey(rank), Deleted: result.Deleted}
 	}

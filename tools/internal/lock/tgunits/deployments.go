@@ -34,6 +34,16 @@ type Deployment struct {
 	Remote    string // its source, if that is remote
 	IsPartial bool   // Read lacks a part of its configuration
 	Err       error  // why it cannot be evaluated
+
+	// Possible has the local modules that an unknown source may be.
+	Possible []PossibleSource
+}
+
+// PossibleSource is a local module that a unit gets in some runs.
+type PossibleSource struct {
+	Dir     string // absolute
+	IsNamed bool   // a branch of the source spells it out
+	Read    *config.Directory
 }
 
 // Deployments returns the units under the patterns, without templates and files that are only included. It also returns the directories
@@ -56,6 +66,7 @@ func Deployments(
 		}
 	}
 	var jobs []config.Job
+	var results []**config.Directory // where that of each job goes
 	for _, u := range c.units {
 		isStack := u.generated != nil && u.generated.Remote != nil && u.generated.Remote.File == filekind.StackFile
 		isParent := isIncluded[t.Abs(u.UnitFile())] && hasUnitsBelow(u.Directory) // even with a stray .terraform.lock.hcl
@@ -64,10 +75,13 @@ func Deployments(
 			continue
 		}
 		d := c.deployment(t, u)
-		all, jobs = append(all, d), append(jobs, u.reachJob(t, d, inputs(u.Path)))
+		all, jobs, results = append(all, d), append(jobs, u.reachJob(t, d, u.source.Dir, inputs(u.Path))), append(results, &d.Read)
+		for i, source := range d.Possible {
+			jobs, results = append(jobs, u.reachJob(t, d, source.Dir, inputs(u.Path))), append(results, &d.Possible[i].Read)
+		}
 	}
 	for i, read := range config.ReadAll(jobs) {
-		all[i].Read = read
+		*results[i] = read
 	}
 	return append(all, c.incompleteStacks(t)...), c.stacks.isTemplate, c.ignored.err
 }
@@ -101,7 +115,9 @@ func (c collected) deployment(t *buildtree.Tree, u *unit) *Deployment {
 	}
 	d.Checkout = u.source.Checkout
 	d.IsPartial = u.source.Dir == "" || !u.evaluation.isKnown()
-	d.HasUnknownConfiguration = d.HasUnknownConfiguration || u.sourceAt.Unknown.IsSet()
+	if u.sourceAt.Unknown.IsSet() {
+		d.addPossibleSources(t)
+	}
 	if g := u.generated; g != nil {
 		d.Stack = path.Dir(g.stack)
 		stack := c.stacks.evaluated[d.Stack]
@@ -111,11 +127,33 @@ func (c collected) deployment(t *buildtree.Tree, u *unit) *Deployment {
 	return d
 }
 
-// reachJob returns the job that reads a unit's copy. Without a local source, the unit's own files stand for that copy.
-func (u *unit) reachJob(t *buildtree.Tree, d *Deployment, inputs config.Inputs) config.Job {
+// maxPossibleSources bounds the modules that are read for one unit.
+const maxPossibleSources = 50
+
+// addPossibleSources sets Possible. If they cannot be told, the unit's configuration is unknown.
+func (d *Deployment) addPossibleSources(t *buildtree.Tree) {
+	for _, guess := range d.Sources {
+		if guess.Glob == "" {
+			d.Possible = append(d.Possible, PossibleSource{Dir: guess.Dir, IsNamed: true})
+			continue
+		}
+		d.Guesses = append(d.Guesses, terragrunt.Guess{Dir: guess.Dir, Glob: guess.Glob + "/*.tf"}) // of a module that was deleted
+		for _, module := range t.Configured {
+			if guess.Matches(t.Abs(module.Path)) {
+				d.Possible = append(d.Possible, PossibleSource{Dir: t.Abs(module.Path)})
+			}
+		}
+	}
+	if len(d.Possible) > maxPossibleSources || len(d.Possible) == 0 && !d.MayHaveRemoteSource {
+		d.Possible, d.HasUnknownConfiguration = nil, true
+	}
+}
+
+// reachJob returns the job that reads a unit's copy. dir is a local source; without one, the unit's own files stand for that copy.
+func (u *unit) reachJob(t *buildtree.Tree, d *Deployment, dir string, inputs config.Inputs) config.Job {
 	source := u.source
 	source.File, source.Source, source.Version, source.Templates, source.Uncertain = t.Abs(u.UnitFile()), "", "", nil, nil
-	source.Dir = cmp.Or(source.Dir, source.Template, t.Abs(u.Path))
+	source.Dir = cmp.Or(dir, source.Template, t.Abs(u.Path))
 	inputs.Given = map[string]cty.Value{}
 	if d.MaySetOthers {
 		inputs.IsUncertain = func(string) bool { return true }

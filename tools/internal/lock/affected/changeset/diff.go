@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // Diff is the difference between a commit and the working tree.
@@ -146,6 +147,26 @@ func (d *Diff) OldText(ctx context.Context, file string) string {
 			"otherwise clone without --filter", name, d.Base.Name, err)
 	}
 	return strings.TrimPrefix(string(text), textfile.BOM)
+}
+
+// OldTexts is OldText for many files, of which it leaves out those that the commit lacks. It fails if a partial clone lacks one.
+func (d *Diff) OldTexts(ctx context.Context, files []string) (map[string]string, error) {
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return d.status[file] == git.Added || d.wasNoFile[file] })
+	if len(files) == 0 {
+		return nil, nil
+	}
+	names := xslices.Map(files, func(file string) string { return fsutil.Relative(d.Top, file) })
+	d.Base.Prefetch(ctx)
+	read, err := d.Base.ReadThroughLinks(ctx, names)
+	texts := map[string]string{}
+	for i, name := range names {
+		text, isRead := read[name]
+		if !isRead {
+			return nil, cmp.Or(err, fmt.Errorf("this clone lacks %s at %s", name, d.Base.Name))
+		}
+		texts[files[i]] = strings.TrimPrefix(string(text), textfile.BOM)
+	}
+	return texts, nil
 }
 
 // ReadText returns the text of a file without a byte order mark. It is empty if the file cannot be read.

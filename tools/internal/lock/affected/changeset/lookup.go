@@ -9,7 +9,6 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/config/fileref"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -71,12 +70,13 @@ func (c *Set) Matching(p fileref.Path) iter.Seq[string] {
 	dir, pattern := p.Matches()
 	fixed, _ := doublestar.SplitPattern(pattern)
 	top := c.Path(path.Join(dir, fixed))
+	p.Name = c.Path(p.Name) // which may be above the workspace
 	mayMatch := func(file string) bool {
 		isBehindLink := !strings.HasPrefix(file, top+"/") || slices.ContainsFunc(Below(c.Links, top), func(link string) bool {
 			return strings.HasPrefix(file+"/", c.targets[link]+"/")
 		})
 		mayHoldFiles := c.wasNoFile[file] || c.status[file] != git.Deleted && !IsFile(file)
-		return p.MayRead(fsutil.Relative(c.Workspace, file)) || isBehindLink || mayHoldFiles
+		return p.MayRead(file) || isBehindLink || mayHoldFiles
 	}
 	return func(yield func(string) bool) {
 		for file, isBelow := range c.Reached(top) {

@@ -1,0 +1,205 @@
+package affected
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os/exec"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/lock/affected/changeset"
+	"rules_tf_mirror/tools/internal/support/debuglog"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/xslices"
+)
+
+// script is a file that may give values to plans, such as a workflow or a Makefile.
+type script struct {
+	file      string
+	isGlobal  bool     // it uses Terraform's own variables or flags, which may reach any directory
+	variables []string // that it sets, and that a unit reads with get_env
+	code      []string // its lines, without comments
+}
+
+// markers are what a script has that uses Terraform's own variables or flags. passesValues matches such a use.
+var (
+	markers      = []string{"TF_VAR_", "TF_CLI_ARGS", "TF_WORKSPACE", "-var", "-backend-config"}
+	passesValues = lazyregexp.New(`TF_(VAR_|CLI_ARGS|WORKSPACE)|(^|[^\w-])--?(var|var-file|backend-config)([^\w-]|$)`)
+)
+
+// newScript returns nil for a text that passes nothing. setters has an expression for the assignment of each variable that units read.
+func newScript(file, text string, setters map[string]*regexp.Regexp) *script {
+	s := &script{file: file}
+	variables := xslices.Filter(slices.Sorted(maps.Keys(setters)), func(name string) bool { return strings.Contains(text, name) })
+	hasMarker := slices.ContainsFunc(markers, func(marker string) bool { return strings.Contains(text, marker) })
+	if isBinary := strings.Contains(text, "\x00"); isBinary || !hasMarker && len(variables) == 0 {
+		return nil
+	}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !strings.HasPrefix(line, "//") {
+			s.code = append(s.code, line)
+		}
+	}
+	s.isGlobal = hasMarker && slices.ContainsFunc(s.code, passesValues.MatchString)
+	s.variables = xslices.Filter(variables, func(name string) bool { return slices.ContainsFunc(s.code, setters[name].MatchString) })
+	if !s.isGlobal && len(s.variables) == 0 {
+		return nil
+	}
+	return s
+}
+
+var (
+	// expansion matches what a shell, Make or a workflow replaces.
+	expansion = lazyregexp.New(`\$\{\{.*?\}\}|\$\{[^}]*\}|\$\(\w+\)|\$\w+|\*+`)
+	pathWord  = lazyregexp.New(`[\pL\pN_.@+*/-]+`)
+)
+
+// patterns returns how the paths in the script end, with a star for each expansion. It may change its directory, so no start is known.
+func (s *script) patterns() (all []string) {
+	for _, line := range s.code {
+		for _, word := range pathWord.FindAllString(expansion.ReplaceAllString(line, "*"), -1) {
+			elements := strings.Split(word, "/")
+			for len(elements) > 0 && strings.Trim(elements[0], ".*") == "" {
+				elements = elements[1:]
+			}
+			if len(elements) == 0 {
+				continue
+			}
+			// By itself, "*.json" or "services/*" more likely says when a job runs.
+			name := elements[len(elements)-1]
+			isBroad := strings.Trim(name, "*") == "" || len(elements) == 1 && strings.HasPrefix(name, "*")
+			if !isBroad || passesValues.MatchString(line) {
+				all = append(all, path.Join(elements...))
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// endsLike reports whether the last elements of a path match a pattern.
+func endsLike(file, pattern string) bool {
+	if !strings.Contains(pattern, "*") {
+		return strings.HasSuffix(file, "/"+pattern)
+	}
+	elements := strings.Split(file, "/")
+	isMatch, _ := path.Match(pattern, path.Join(elements[max(0, len(elements)-strings.Count(pattern, "/")-1):]...))
+	return isMatch
+}
+
+// passing collects the reasons that scripts give.
+type passing struct {
+	*files
+	all        string            // a reason for every directory
+	byVariable map[string]string // a reason for the units that read a variable
+	isPassed   map[string]bool
+}
+
+// passedByScripts returns a reason for each directory that a script may pass one of some unclaimed files to, and the files that no script
+// is known to pass.
+func (f *files) passedByScripts(ctx context.Context, unclaimed []string) (reasons map[string]string, others []string, err error) {
+	p := passing{files: f, byVariable: map[string]string{}, isPassed: map[string]bool{}}
+	if err := p.find(ctx, unclaimed); err != nil {
+		return nil, nil, err
+	}
+	reasons = map[string]string{}
+	for _, d := range f.deployed {
+		reasons[d.name] = cmp.Or(p.all, cmp.Or(xslices.Map(d.reads.Variables, func(name string) string { return p.byVariable[name] })...))
+	}
+	if p.all != "" {
+		return reasons, nil, nil
+	}
+	return reasons, xslices.Filter(unclaimed, func(file string) bool { return !p.isPassed[file] }), nil
+}
+
+// find tries the cheapest rule first, and stops once every directory is selected.
+func (p *passing) find(ctx context.Context, unclaimed []string) error {
+	if file := xslices.Find(unclaimed, p.mayHoldValues); file != "" {
+		p.note(file, &script{isGlobal: true}, "a script may pass it to any directory")
+	}
+	if p.all != "" || len(unclaimed) == 0 {
+		return nil
+	}
+	oldTexts, err := p.changes.OldTexts(ctx, unclaimed)
+	if err != nil {
+		p.note(unclaimed[0], &script{isGlobal: true}, err.Error())
+		return nil
+	}
+	setters := p.setters()
+	for _, file := range unclaimed {
+		if s := newScript(file, oldTexts[file]+"\n"+changeset.ReadText(file), setters); s != nil {
+			p.note(file, s, "it may set variables")
+		}
+	}
+	if p.all != "" {
+		return nil
+	}
+	scripts, err := p.scripts(ctx, setters)
+	for _, s := range scripts {
+		patterns := s.patterns()
+		for _, file := range unclaimed {
+			if file != s.file && slices.ContainsFunc(patterns, func(pattern string) bool { return endsLike(file, pattern) }) {
+				p.note(file, s, p.relative(s.file)+", which may set variables, names it")
+			}
+		}
+	}
+	return err
+}
+
+// note selects the directories that a script may reach, because of a changed file.
+func (p *passing) note(file string, s *script, why string) {
+	debuglog.Print("a script may pass a file", "file", p.relative(file), "because", why, "to all", s.isGlobal, "variables", s.variables)
+	reason := p.changes.Describe(file) + ", and " + why
+	if p.isPassed[file] = true; s.isGlobal {
+		p.all = cmp.Or(p.all, reason)
+	}
+	for _, name := range s.variables {
+		p.byVariable[name] = cmp.Or(p.byVariable[name], reason)
+	}
+}
+
+// mayHoldValues reports whether a path is a variable or backend file, or a submodule or a link to a directory that may have one.
+func (f *files) mayHoldValues(name string) bool {
+	isValues := func(file string) bool { return holdsValues(file) || isBackendFile(file) }
+	if isValues(name) || !isDirectory(name) {
+		return isValues(name)
+	}
+	below := changeset.Below(f.changes.Tracked, f.realPath(name))
+	return len(below) == 0 || slices.ContainsFunc(below, isValues)
+}
+
+// setters returns an expression for each variable that a unit reads. It matches an assignment in a shell, a Makefile, YAML or JSON.
+func (f *files) setters() map[string]*regexp.Regexp {
+	all := map[string]*regexp.Regexp{}
+	for _, d := range f.deployed {
+		for _, name := range d.reads.Variables {
+			if all[name] == nil && name != "" {
+				all[name] = regexp.MustCompile(`(^|[^\w${])` + regexp.QuoteMeta(name) + `["']?\s*[?+]?[:=]`)
+			}
+		}
+	}
+	return all
+}
+
+// scripts returns the tracked files that may give values to plans.
+func (f *files) scripts(ctx context.Context, setters map[string]*regexp.Regexp) (all []*script, err error) {
+	words := slices.AppendSeq(slices.Clone(markers), maps.Keys(setters))
+	runner := git.Runner{Dir: f.changes.Top, Input: strings.Join(words, "\n") + "\n"}
+	out, err := runner.Run(ctx, "grep", "--no-color", "--recurse-submodules", "-I", "-l", "-z", "--fixed-strings", "-f", "-")
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // no file has one
+		return nil, nil
+	}
+	for _, name := range git.SplitNul(out) {
+		if file := path.Join(f.changes.Top, name); f.kindOf(file) == data {
+			if s := newScript(file, changeset.ReadText(file), setters); s != nil {
+				all = append(all, s)
+			}
+		}
+	}
+	return all, err
+}

@@ -1,0 +1,85 @@
+package affected
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+)
+
+func TestFilesThatNothingReads(t *testing.T) {
+	t.Parallel()
+	const all = "app unit"
+	r := newRepository(t, texts{
+		"app/main.tf": backend("app"), "unit/main.tf": "", "unit/terragrunt.hcl": `inputs = { image = get_env("IMAGE") }`,
+		"ci/deploy.sh": "export TF_VAR_release=$(cat ../RELEASE)\n", "ci/image.yml": "env:\n  IMAGE: $(cat image.txt)\n",
+		"docs/usage.md": "terraform plan -var-file=notes.txt\n",
+	})
+	r.expect(
+		edit{"services/web/main.py renovate.json logo.png notes.txt docs/usage.md", ""},
+		edit{"ci/deploy.sh", all}, edit{"-ci/deploy.sh", all}, edit{"RELEASE", all}, edit{"backends/prod.hcl", all},
+		edit{"ci/image.yml", "unit"}, edit{"image.txt", "unit"},
+	)
+	r.write(texts{"renovate.json": "", "app/a.txt": "", "untracked": ""})
+	r.git("add", "renovate.json", "app")
+	s, err := r.find("HEAD")
+	if r.must(err); !slices.Equal(s.Unread, []string{"renovate.json"}) {
+		t.Errorf("got the unread files %q", s.Unread)
+	}
+}
+
+func TestScriptsThatPassValues(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{
+		"terraform plan -var a=1": true, `args: ["-var-file=a"]`: true, "tofu init --backend-config=a": true, "TF_WORKSPACE: dev": true,
+		"a wrong env-var name": false, "--variant=a": false, "# pass -var-file": false, "\x00TF_VAR_a": false,
+	} {
+		if got := newScript("", text, map[string]*regexp.Regexp{}) != nil; got != want {
+			t.Errorf("%q: got %v", text, got)
+		}
+	}
+}
+
+func TestFilesThatScriptsName(t *testing.T) {
+	t.Parallel()
+	s := newScript("", `paths: ["services/**", "*.py"]
+		. "$ROOT/ci/common.sh" # and more
+		values=envs/${{ matrix.name }}.json
+		terraform plan -var-file=$NAME.vars`, nil)
+	for file, want := range map[string]bool{
+		"/top/ci/common.sh": true, "/top/envs/dev.json": true, "/top/a/dev.vars": true,
+		"/top/common.sh": false, "/top/renovate.json": false, "/top/services/main.py": false,
+	} {
+		if got := slices.ContainsFunc(s.patterns(), func(pattern string) bool { return endsLike(file, pattern) }); got != want {
+			t.Errorf("%s: got %v with the patterns %q", file, got, s.patterns())
+		}
+	}
+}
+
+// An application's code selects the directories that may get a build of it.
+func TestBuiltFiles(t *testing.T) {
+	t.Parallel()
+	files := texts{
+		".gitignore": "dist/\n.terragrunt-*\n*.tfstate\n", "vendor/a.zip": "", "functions/a/main.py": "", "module/motd": "",
+		"module/main.tf":       gives(`file("motd")`),
+		"+unit/terragrunt.hcl": unit("../module", `inputs = { a = filesha256("../out/app") }`),
+		"-unit/terragrunt.hcl": unit("../module", `inputs = { a = fileexists("../out/app"), key = "a.tfstate" }`,
+			dependsOn("../.terragrunt-stack/a")),
+	}
+	resource := func(argument string) string { return "resource \"a\" \"b\" {\n  " + argument + "\n}\n" }
+	for name, text := range map[string]string{
+		"+external": "data \"external\" \"a\" {}\n",
+		"+hash":     gives(`filesha256("../out/app")`),
+		"+ignored":  resource(`context = "../dist"`),
+		"+mention":  resource(`package = "../out/app.jar"`),
+		"+partial":  resource(`source = "${path.module}/../functions/${each.key}/out.zip"`),
+		"+site":     gives(`fileset("../functions", "**/*.html")`),
+		"-archive": "data \"archive_file\" \"a\" {\n  output_path = \"${path.module}/../dist/a.zip\"\n}\n" +
+			resource(`filename = "../dist/a.zip"`),
+		"-outside": gives(`file("../../key.pem")`),
+		"-secret":  resource(`path = "secret/app"`),
+		"-tracked": gives(`filesha256("../vendor/a.zip")`),
+	} {
+		files[name+"/main.tf"] = backend(name) + text
+	}
+	newRepository(t, files).expect(edit{"src/main.go", "+external +hash +ignored +mention +partial +site +unit"}, edit{"src/README.md", ""})
+}
