@@ -31,7 +31,7 @@ func (f *fixture) expectSwitched(former, locked string) {
 	f.equal("names "+locked, true, strings.Contains(run(), " "+locked+" "))
 	f.equal("inside with_mirror", run(), run(shortcommand.WorkspaceVariable+"="+f.dir))
 	f.equal("after the Tab key", "", run("COMP_LINE="+former))
-	f.equal("commands", []string{"terraform", "terragrunt", "tflock", "tofu", "with_mirror"}, f.shortCommands())
+	f.equal("commands", []string{"terraform", "terragrunt", "tfdeploy", "tflock", "tofu", "with_mirror"}, f.shortCommands())
 
 	working := shortCommand(locked)
 	f.equal("the script of "+locked, string(working.content), f.files()[working.name])
@@ -47,13 +47,13 @@ func TestSwitchOfToolLeavesAFailingScript(t *testing.T) {
 
 	f.must(os.Remove(f.scriptOf("tofu")))
 	f.install()
-	f.equal("commands after a deletion", []string{"terraform", "terragrunt", "tflock", "with_mirror"}, f.shortCommands())
+	f.equal("commands after a deletion", []string{"terraform", "terragrunt", "tfdeploy", "tflock", "with_mirror"}, f.shortCommands())
 }
 
 func TestRepositoryOfOpenTofuGetsNoScriptForTerraform(t *testing.T) {
 	f := newFixture(t, nil)
 	f.install("--tofu")
-	f.equal("commands", []string{"terragrunt", "tflock", "tofu", "with_mirror"}, f.shortCommands())
+	f.equal("commands", []string{"terragrunt", "tfdeploy", "tflock", "tofu", "with_mirror"}, f.shortCommands())
 }
 
 func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
@@ -71,7 +71,7 @@ func TestFirstUnitIgnoresTerragruntsDirectories(t *testing.T) {
 			f.must(exec.Command("git", "-C", f.dir, "add", "--all").Run())
 			f.write(f.dir, files{"live/terragrunt.stack.hcl": ""})
 			f.write(f.dir, generated)
-			f.equal("commands", []string{"terraform", "terragrunt", "tflock", "with_mirror"}, f.shortCommands())
+			f.equal("commands", []string{"terraform", "terragrunt", "tfdeploy", "tflock", "with_mirror"}, f.shortCommands())
 			f.equal("Git takes generated files", false, slices.ContainsFunc(f.tracked(), func(name string) bool {
 				_, isGenerated := generated[name]
 				return isGenerated

@@ -10,11 +10,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// strictBazel logs its lock file mode. In error mode, it fails with the message in $PROBLEM.
+// strictBazel logs its lock file mode, and any secret of a pipeline. In error mode, it fails with the message in $PROBLEM.
 const strictBazel = `#!/bin/bash -p
 mode=update
 for word; do [[ $word != --lockfile_mode=* ]] || mode=${word#*=}; done
-echo "$mode" >>~/modes
+echo "$mode$PLAN_KEY$REPO_TOKEN" >>~/modes
 [[ $mode != error || -z ${PROBLEM-} ]] || { echo "$PROBLEM" >&2; exit 48; }
 echo executable: ~/helper
 `
@@ -23,7 +23,9 @@ func TestLockedKeepsBazelFromWritingTheLockFile(t *testing.T) {
 	d := newDesk(t)
 	testtools.WriteScript(t, d.outside+"/strict", strictBazel)
 	testtools.WriteScript(t, d.outside+"/locked/with_mirror", "#!/bin/sh\necho ran >>~/modes\n")
+	testtools.WriteScript(t, d.outside+"/locked/tfdeploy", "#!/bin/sh\necho $PLAN_KEY $REPO_TOKEN >>~/modes\n")
 	for line, want := range map[string]string{
+		"PLAN_KEY=key REPO_TOKEN=token tfdeploy plan":              "error key token",
 		"with_mirror make --locked":                                "update ran",
 		"with_mirror --locked make":                                "error ran",
 		"with_mirror --env sh --quiet --locked=true":               "error ran",
