@@ -35,6 +35,8 @@ type Directory struct {
 
 	// VariableFiles are its own, and take effect only with -var-file: nothing loads or reads them, and --ignore does not match them.
 	VariableFiles []string `json:",omitempty"`
+	// IsTemplate says that a stack copies the unit. It needs no values, so the team may deploy it too.
+	IsTemplate bool `json:",omitempty"`
 	// MayBeExcluded says that a unit may have an exclude block, in its own file or in one that it includes.
 	MayBeExcluded bool `json:",omitempty"`
 }

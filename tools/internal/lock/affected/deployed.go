@@ -50,6 +50,7 @@ type deployed struct {
 	flagFiles     []string // those of reads.Files that a flag names, in TF_CLI_ARGS* or extra_arguments
 	runsProgram   bool     // with data "external"
 	mayBeExcluded bool     // by an exclude block
+	isTemplate    bool     // a stack copies it
 
 	providers, calls []string // the sources of its providers and of its remote modules, as far as they are known
 	dependencies     []terragrunt.Dependency
@@ -69,6 +70,7 @@ func (w *workspace) readDeployed(ctx context.Context) error {
 	isSource := map[string]bool{}
 	for _, u := range units {
 		w.deployed, isSource[filepath.ToSlash(u.Source)] = append(w.deployed, w.ofUnit(u)), true
+		w.deployed[len(w.deployed)-1].isTemplate = isTemplate[u.Dir]
 		for _, source := range u.Possible {
 			isSource[filepath.ToSlash(source.Dir)] = isSource[filepath.ToSlash(source.Dir)] || source.IsNamed
 		}

@@ -29,6 +29,7 @@ func (s *Selection) Survey(rank func(dir string) int) (all []survey.Directory) {
 			Name: name, Program: d.program, Backend: cmp.Or(d.State.Type, UnknownBackend), Stack: d.stack, Targets: d.targets,
 			IsInRoot: ranks[name] != math.MaxInt, Reason: s.reasons[name], IsProduction: stage(name) == 1, IsOwn: s.isOwn[name],
 			Reads: s.graph.knownReads(name), VariableFiles: s.workspace.unusedVariableFiles(d), MayBeExcluded: d.mayBeExcluded,
+			IsTemplate: d.isTemplate,
 		}
 		found.Upstream, found.Unordered, found.Likely = s.graph.neighbors(name)
 		if d.State.IsDetermined() && len(d.OtherStates) == 0 {

@@ -75,6 +75,10 @@ func Deployments(
 			continue
 		}
 		d := c.deployment(t, u)
+		needsValues := func(other terragrunt.Dependency) bool { return other.Unknown.Kind == terragrunt.NoValues }
+		if c.stacks.isTemplate[u.Path] && slices.ContainsFunc(d.Dependencies, needsValues) { // only its copies can run
+			continue
+		}
 		all, jobs, results = append(all, d), append(jobs, u.reachJob(t, d, u.source.Dir, inputs(u.Path))), append(results, &d.Read)
 		for i, source := range d.Possible {
 			jobs, results = append(jobs, u.reachJob(t, d, source.Dir, inputs(u.Path))), append(results, &d.Possible[i].Read)

@@ -23,7 +23,9 @@ var (
 var errBlocked = errors.New("some plans have failed a check. Correct the cause and plan again, or pass --override-check=NAME to this command")
 
 // FailedError ends a run in which some roots have failed. It has reported and saved the results of all.
-type FailedError struct{ error }
+type FailedError struct{ Err error }
+
+func (e FailedError) Error() string { return e.Err.Error() }
 
 // Unsaved is a state that a root's backend did not store.
 type Unsaved = schedule.Unsaved

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -139,8 +140,17 @@ func (c *Checkout) SaveFacts() {
 // LockTool locks a fake program that prints its version and its arguments: it puts an archive into the cache, and saves its fact. It
 // returns the archive's path.
 func (c *Checkout) LockTool(name, version string) string {
-	sum := c.cache(name, "#!/bin/bash -p\necho "+version+` "$@"`)
-	tier := map[bool]string{true: "official", false: "checksum"}[name == "terraform"]
+	return c.LockToolScript(name, version, "#!/bin/bash -p\necho "+version+` "$@"`)
+}
+
+// LockToolScript is LockTool for a program with a given text, which may start a real one.
+func (c *Checkout) LockToolScript(name, version, text string) string {
+	program := name
+	if name == "terragrunt" { // as in its releases
+		program += "_" + Platform
+	}
+	sum := c.cache(program, text)
+	tier := map[bool]string{true: "official", false: "checksum"}[slices.Contains([]string{"terraform", "terragrunt", "tofu"}, name)]
 	parsed, err := provider.ParseVersion(version)
 	c.Must(err)
 	platform, err := provider.ParsePlatform(Platform)
@@ -152,7 +162,12 @@ func (c *Checkout) LockTool(name, version string) string {
 
 // LockProvider locks a fake provider: it puts an archive into the cache, and saves its facts. It returns the archive's path.
 func (c *Checkout) LockProvider(source, version string) string {
-	sum := c.cache("terraform-provider-"+filepath.Base(source)+"_v"+version, source+version)
+	return c.LockProviderScript(source, version, source+version)
+}
+
+// LockProviderScript is LockProvider for a program with a given text, which may start a real one.
+func (c *Checkout) LockProviderScript(source, version, text string) string {
+	sum := c.cache("terraform-provider-"+filepath.Base(source)+"_v"+version, text)
 	c.Facts[fact.PackageKeyOf(source, version, Platform)] = map[string]any{
 		"download_url": "https://a.example/a.zip", "filename": "a.zip", "sha256": sum,
 	}

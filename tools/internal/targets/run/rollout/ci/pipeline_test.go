@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
+	"rules_tf_mirror/tools/internal/targets/run/rollout"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
@@ -31,11 +32,12 @@ const testKey = "the key"
 // pipeline is a real repository whose jobs each have a new clone. A function stands for //tf:roots; TestExample has the real one.
 type pipeline struct {
 	*testing.T
-	top     string            // has the repository origin, and the checkout dev
-	states  map[string]string // the roots that the code has, with their locations
-	waiting string            // a root that gets no plan
-	partial string            // a root that is planned with -target
-	log     *strings.Builder
+	top      string                    // has the repository origin, and the checkout dev
+	states   map[string]string         // the roots that the code has, with their locations
+	waiting  string                    // a root that gets no plan
+	partial  string                    // a root that is planned with -target
+	statuses map[string]summary.Status // of the plans, by label; the default is Planned
+	log      *strings.Builder
 }
 
 func newPipeline(t *testing.T) *pipeline {
@@ -129,10 +131,16 @@ func (p *pipeline) tryPlan(j Job, s Selection) (result planned, err error) {
 			results[len(results)-1].Partial = label == p.partial
 			if label == p.waiting {
 				results[len(results)-1].Status = summary.Waiting
+			} else if status := p.statuses[label]; status != "" {
+				results[len(results)-1].Status = status
 			}
 		}
 		r.Recorded.Observe(r.Recorded.Roots, now)
-		return fsutil.SaveJSON(filepath.Join(r.Out, summary.JSONFile), summary.New(results, nil))
+		p.must(fsutil.SaveJSON(filepath.Join(r.Out, summary.JSONFile), summary.New(results, nil)))
+		if summary.New(results, nil).Has(summary.Failed) {
+			return errPlans
+		}
+		return nil
 	}
 	err = j.Plan(p.Context(), s)
 	result.archive = []byte(fsutil.Load(j.artifact(plansFile)))
@@ -158,14 +166,17 @@ func (p *pipeline) approved(plans planned) Job {
 	return j
 }
 
+var errPlans = rollout.FailedError{Err: errors.New("some plans failed")}
+
 var errApply = errors.New("some roots failed")
 
-// apply runs an apply job in which //tf:roots has a result.
-func (p *pipeline) apply(plans planned, result error) {
+// apply runs an apply job in which //tf:roots has a result. If no unfinished root explains an error, the run has broken off.
+func (p *pipeline) apply(plans planned, result error, unfinished ...string) {
 	p.Helper()
 	j := p.approved(plans)
 	j.Roots = func(_ context.Context, r Request) error {
 		p.equal(fsutil.Exists(filepath.Join(r.From, summary.JSONFile)), true)
+		r.OnApplied(summary.Remainder{Unfinished: unfinished})
 		return result
 	}
 	p.fails(j.apply(p.Context()), result)

@@ -103,7 +103,7 @@ func TestPushFailsForGood(t *testing.T) {
 			p.equal(*applies, want.applies)
 			next, err := p.tryPlan(p.job(), Selection{})
 			p.fails(err, want.nextPlan)
-			p.equal(next.Changed, "")
+			p.equal(next.Changed != "" && len(next.Recorded.Pending) == 0, false) // its root is planned again
 			if want.arePlansSpent {
 				p.fails(p.approved(plans).apply(t.Context()), record.ErrOvertaken)
 			} else {

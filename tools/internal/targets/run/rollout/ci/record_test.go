@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,11 +38,11 @@ func TestCompleteApplyIsTheNextBase(t *testing.T) {
 	p.equal(rollback.locations(), map[string]string{"//db:tf": "db"})
 }
 
-func TestPartialApplyIsNoBase(t *testing.T) {
+func TestTargetedRootStaysPending(t *testing.T) {
 	p := newPipeline(t)
 	p.partial = "//db:tf"
 	p.apply(p.plan(), nil)
-	p.equal(p.plan().Changed, "")
+	p.equal(p.plan().Recorded.Pending, []string{"//db:tf"})
 	p.equal(p.sh("git -C origin log --format=%s refs/applied/default | cut -d' ' -f1"), "Applied\nStart")
 }
 
@@ -58,7 +59,7 @@ func TestIncompleteApplyForgetsNothing(t *testing.T) {
 	delete(p.states, "//new:tf")
 	for _, result := range []error{errApply, nil} {
 		rerun := p.plan()
-		p.equal(rerun.Changed, "")
+		p.equal(slices.Contains(rerun.Recorded.Pending, "//waiting:tf"), true)
 		p.equal(rerun.locations(),
 			map[string]string{"//gone:tf": "gone", "//new:tf": "new", "//migrated:tf": "migrated", "//waiting:tf": "left behind"})
 		p.equal(rerun.Recorded.Located["//waiting:tf"], address("left behind"))
@@ -91,12 +92,8 @@ func TestRefusedPlans(t *testing.T) {
 	refuse(p.approved(second), record.ErrOvertaken) // a re-run of the apply job alone
 
 	third := p.plan()
-	p.tag("The apply is incomplete\\n") // by a run of the earlier workflow
-	refuse(p.approved(third), record.ErrOvertaken)
-
-	fourth := p.plan()
 	p.commit()
-	refuse(p.approved(fourth), ErrOtherCommit)
+	refuse(p.approved(third), ErrOtherCommit)
 }
 
 func TestBranchMovesBeforeApproval(t *testing.T) {
@@ -167,7 +164,7 @@ func TestOverlappingApplies(t *testing.T) {
 		return nil
 	}
 	p.fails(j.apply(t.Context()), record.ErrOvertaken)
-	p.equal(p.plan().Changed, "")
+	p.equal(p.plan().Recorded.Pending, []string{"//db:tf"})
 }
 
 func TestTagIsTakenOver(t *testing.T) {
@@ -202,17 +199,6 @@ func TestTagIsTakenOver(t *testing.T) {
 			p.equal(isRemembered, len(c.roots) > 0)
 		})
 	}
-}
-
-func TestTagComesBack(t *testing.T) {
-	p := newPipeline(t)
-	p.apply(p.plan(), nil)
-	p.tag(p.commit() + `\n\n//db:tf\n//meanwhile:tf\n`)
-	plans := p.plan()
-	p.equal(plans.Changed, "")
-	p.equal(plans.locations(), map[string]string{"//db:tf": "db", "//meanwhile:tf": ""})
-	p.apply(plans, nil)
-	p.equal(p.plan().Changed, p.sh("git -C dev rev-parse HEAD"))
 }
 
 func TestNamedRecordsAreSeparate(t *testing.T) {

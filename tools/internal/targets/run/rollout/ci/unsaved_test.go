@@ -124,7 +124,7 @@ func TestCancelledApply(t *testing.T) {
 	_, err = p.tryPlan(p.job(), Selection{})
 	p.fails(err, ErrUnsaved)
 	p.sh("cd dev; " + commands[strings.Index(commands, "git push"):])
-	p.equal(p.plan().Changed, "")
+	p.equal(p.plan().Recorded.Pending, []string{"//db:tf"})
 }
 
 func TestKilledApplyWaitsForItsRoots(t *testing.T) {

@@ -28,10 +28,7 @@ func (d *directory) apply(ctx context.Context) (step.Response, error) {
 	if err := d.lockWritten(ctx); err != nil {
 		return notStarted, err
 	}
-	change, err := d.compare(ctx)
-	switch {
-	case err != nil:
-		return notStarted, err
+	switch change := d.compare(ctx); {
 	case change != savedplan.None:
 		return step.Response{Stale: change}, nil
 	case d.request.Record.HasMocks:
@@ -56,17 +53,15 @@ func (d *directory) apply(ctx context.Context) (step.Response, error) {
 }
 
 // compare says why the plan is no longer current.
-func (d *directory) compare(ctx context.Context) (savedplan.Change, error) {
+func (d *directory) compare(ctx context.Context) savedplan.Change {
 	planned := d.request.Record
 	now := savedplan.Description{Earlier: d.request.Earlier, Kept: written.SumsNow(d.path(d.Name), planned.Kept)}
 	if planned.StateVersion != "" {
-		state, err := d.pullState(ctx)
-		if err != nil {
-			return savedplan.None, err
+		if state, err := d.silently().pullState(ctx); err == nil { // otherwise a new plan decides, or reports the cause
+			now.StateVersion = state.Version()
 		}
-		now.StateVersion = state.Version()
 	}
-	return savedplan.Check(planned, now), nil
+	return savedplan.Check(planned, now)
 }
 
 // prepareApply initializes the directory, writes the plan and its files, and returns the command that applies it.
@@ -74,10 +69,8 @@ func (d *directory) prepareApply(ctx context.Context) (line tfcli.CommandLine, e
 	if err := d.initialize(ctx); err != nil {
 		return line, err
 	}
-	if isUnit(d.Directory) && len(d.request.Archives) > 0 { // Terragrunt would take a copy that has only those files for outdated
-		if _, err := d.query(ctx, "init", d.command(tfcli.Command("init").With(tfcli.Switch("no-color")))); err != nil {
-			return line, err
-		}
+	if len(d.request.Archives) > 0 {
+		d.hasWorkingDirectory(ctx) // downloading a source may empty it
 	}
 	if err := d.restoreFiles(); err != nil {
 		return line, err

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
@@ -36,11 +37,8 @@ func (d *directory) lockWritten(ctx context.Context) error {
 	return d.lock(ctx, written.Locks(files, d.request.Action.Applies()))
 }
 
-// stampFiles returns the size and time of each file below the directory, by its name. It returns nil if the plan will not be applied.
+// stampFiles returns the size and time of each file below the directory, by its name.
 func (d *directory) stampFiles() map[string]string {
-	if !d.request.WillApply() {
-		return nil
-	}
 	isOther := xslices.Set(xslices.Map(d.Nested, d.path)) // they are being planned too
 	isOther[d.path(filepath.Dir(shortcommand.Dir))] = true
 	top, stamps := d.path(d.Name), map[string]string{}
@@ -58,7 +56,7 @@ func (d *directory) stampFiles() map[string]string {
 }
 
 // saveFiles adds to a response the files below the directory that have changed since before, and the plan's archives wherever they are.
-// workDir is where Terraform has run.
+// workDir is where Terraform has run. before is nil if the plan has also initialized that directory.
 func (d *directory) saveFiles(response *step.Response, workDir string, before map[string]string) error {
 	archives, kept, err := written.InPlan(response.JSON)
 	if err != nil {
@@ -73,7 +71,8 @@ func (d *directory) saveFiles(response *step.Response, workDir string, before ma
 	}
 	names := xslices.Map(archives, fromTop)
 	for name, stamp := range d.stampFiles() {
-		if stamp != before[name] && !d.isBookkeeping(name) {
+		isOfInit := before == nil && strings.Contains("/"+name, "/.terraform/")
+		if stamp != before[name] && !isOfInit && !d.isBookkeeping(name) {
 			names = append(names, name)
 		}
 	}
@@ -108,5 +107,9 @@ func (d *directory) restoreFiles() error {
 // that has planned may have that job's credentials and paths.
 func (d *directory) isBookkeeping(name string) bool {
 	base := filepath.Base(name)
-	return filekind.IsConfiguration(base, d.Tool) || base == ".terraform.lock.hcl" || strings.HasPrefix(base, ".terragrunt-")
+	return records.MatchString("/"+name) || filekind.IsUnitFile(base) || filekind.IsConfiguration(base, d.Tool)
 }
+
+// records matches the files in which those programs describe a working directory. Terragrunt may run init again before any plan.
+var records = lazyregexp.New(
+	`/\.(terraform\.lock\.hcl|terragrunt-[^/]*|tfmirror[^/]*|terraform/(terraform\.tfstate|plugin_path|environment|modules/modules\.json))$`)

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -31,6 +30,7 @@ type madePlan struct {
 	tfcli.Invocation
 	line       tfcli.CommandLine // with all the flags that Terraform has got, except those that only repeat a former plan's variables
 	hasChanges bool
+	keyFlags   []tfcli.Flag // for further commands, because the key of an encrypted plan or state may come from a variable
 }
 
 func (d *directory) planFile() string { return filepath.Join(d.scratch, "tfplan") }
@@ -40,6 +40,9 @@ func (d *directory) plan(ctx context.Context) (response step.Response, err error
 	if err := d.initialize(ctx); err != nil {
 		return response, err
 	}
+	if isUnused, err := d.isOnlyTemplate(ctx); err != nil || isUnused {
+		return step.Response{Record: savedplan.Description{Outcome: savedplan.Empty}}, err
+	}
 	unit, err := d.render(ctx, d.MayBeExcluded || d.request.WillApply())
 	if err != nil || unit.isExcluded() {
 		return step.Response{Excluded: err == nil}, d.withValidation(ctx, err)
@@ -47,7 +50,10 @@ func (d *directory) plan(ctx context.Context) (response step.Response, err error
 	if err := d.lockWritten(ctx); err != nil {
 		return response, err
 	}
-	before := d.stampFiles()
+	var before map[string]string
+	if d.request.WillApply() && d.hasWorkingDirectory(ctx) {
+		before = d.stampFiles()
+	}
 	made, err := d.makePlan(ctx)
 	if err != nil {
 		return response, d.withValidation(ctx, err)
@@ -102,6 +108,9 @@ func (d *directory) makePlan(ctx context.Context) (made madePlan, err error) {
 	made = madePlan{Invocation: started, hasChanges: code == tfcli.ExitChanges}
 	if made.line, err = tfcli.Parse(started.Args, process.Env(started.Environ).Get); err != nil {
 		return made, err
+	}
+	if tfcli.IsEncryptedPlan(d.planFile()) {
+		made.keyFlags = made.line.Only("var", "var-file")
 	}
 	made.line.Flags = slices.DeleteFunc(made.line.Flags, func(f tfcli.Flag) bool { return slices.Contains(repeated, f) })
 	if err := d.checkValues(made); err != nil || hasSucceeded {
@@ -177,7 +186,7 @@ func (d *directory) describe(ctx context.Context, made madePlan) (record savedpl
 		return record, nil, nil
 	}
 	if record.Prior = plan.Prior; !plan.Readable {
-		if state, err = d.pullState(ctx); err != nil {
+		if state, err = decodeState(d.ask(ctx, made.Invocation, tfcli.Command("state pull").With(made.keyFlags...))); err != nil {
 			return record, nil, err
 		}
 		record.Prior = state.Prior()
@@ -203,9 +212,7 @@ func (d *directory) readConfiguration(i tfcli.Invocation) *config.Configuration 
 
 // checkNoOtherWorkspace refuses to fill the default workspace of a directory whose resources are in others.
 func (d *directory) checkNoOtherWorkspace(ctx context.Context, made madePlan) error {
-	probe := *d
-	probe.log = &transcript{to: io.Discard}
-	list, _ := probe.ask(ctx, made.Invocation, tfcli.Command("workspace list")) // some backends have no workspaces
+	list, _ := d.silently().ask(ctx, made.Invocation, tfcli.Command("workspace list")) // some backends have no workspaces
 	others := slices.DeleteFunc(tfcli.Log(list).Workspaces(), func(name string) bool { return name == tfcli.DefaultWorkspace })
 	if len(others) == 0 {
 		return nil
@@ -218,11 +225,7 @@ func (d *directory) checkNoOtherWorkspace(ctx context.Context, made madePlan) er
 // show returns the JSON of the plan.
 func (d *directory) show(ctx context.Context, made madePlan) (text json.RawMessage, err error) {
 	line := tfcli.Command("show", d.planFile()).With(tfcli.Switch("json"), tfcli.Switch("no-color"))
-	if tfcli.IsEncryptedPlan(d.planFile()) { // its key may come from a variable
-		whole, _ := tfcli.Parse(made.Args, process.Env(made.Environ).Get) // makePlan has parsed it
-		line = line.With(whole.Only("var", "var-file")...)
-	}
-	out, err := d.ask(ctx, made.Invocation, line)
+	out, err := d.ask(ctx, made.Invocation, line.With(made.keyFlags...))
 	if err != nil {
 		return nil, err
 	}

@@ -140,6 +140,23 @@ func (d *directory) initialize(ctx context.Context) error {
 	return nil
 }
 
+// hasWorkingDirectory has Terragrunt make and initialize a unit's copy before its plan or apply would, and reports whether that has worked.
+// It fails if the unit allows its mocks only for other commands. Any other error recurs in the next command.
+func (d *directory) hasWorkingDirectory(ctx context.Context) bool {
+	if !isUnit(d.Directory) {
+		return true
+	}
+	_, err := d.silently().query(ctx, "init", d.command(tfcli.Command("init").With(tfcli.Switch("no-color"), tfcli.Option("input", "false"))))
+	return err == nil
+}
+
+// silently returns the directory for a command whose failure is no error.
+func (d *directory) silently() *directory {
+	quiet := *d
+	quiet.log = &transcript{to: io.Discard}
+	return &quiet
+}
+
 // explainInit adds advice to an error that may be that of init.
 func (d *directory) explainInit(err error) error {
 	switch {
@@ -164,11 +181,17 @@ func (d *directory) pullState(ctx context.Context) (state tfcli.State, err error
 	if err := d.initialize(ctx); err != nil {
 		return state, err
 	}
-	out, err := d.query(ctx, "state pull", d.command(tfcli.Command("state pull")))
+	if state, err = decodeState(d.query(ctx, "state pull", d.command(tfcli.Command("state pull")))); err == nil {
+		d.markInitialized(append(d.Units, d.Name)...)
+	}
+	return state, err
+}
+
+// decodeState takes the result of `state pull`.
+func decodeState(out []byte, err error) (state tfcli.State, _ error) {
 	if err != nil {
 		return state, err
 	}
-	d.markInitialized(append(d.Units, d.Name)...)
 	if err := tfcli.DecodeOutput(out, &state); !errors.Is(err, tfcli.ErrNoJSON) { // an empty backend prints nothing
 		return state, err
 	}

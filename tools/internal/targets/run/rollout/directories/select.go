@@ -28,7 +28,9 @@ func (s Source) plan(ctx context.Context, r *schedule.Rollout, all repository, q
 	}
 	r.Roots = all.roots(all.reasons(pending, changedOutside), r.Upstream)
 	for _, root := range r.Roots {
-		s.Say("%s: %s", root.Label, root.Reason)
+		if q.Changed != "" { // otherwise the job has said why it plans all
+			s.Say("%s: %s", root.Label, root.Reason)
+		}
 	}
 	s.nameLeftOut(all, q.Changed != "")
 	r.Review = all.reviewer(r.Roots, q.Located)

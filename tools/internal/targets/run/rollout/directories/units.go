@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -51,6 +52,22 @@ func (r rendered) isExcluded() bool {
 	return r.Exclude.If && slices.ContainsFunc(r.Exclude.Actions, func(action string) bool {
 		return slices.Contains([]string{"all", "all_except_output", "plan", "apply"}, action)
 	})
+}
+
+// isOnlyTemplate reports whether a unit exists only to be copied by a stack. Its code may not tell, but its state does.
+func (d *directory) isOnlyTemplate(ctx context.Context) (bool, error) {
+	if !d.IsTemplate {
+		return false, nil
+	}
+	state, err := d.pullState(ctx)
+	if err != nil {
+		return false, fmt.Errorf("%w. If %s is only the template of a stack, leave it out with --root=-//%[2]s", err, d.Name)
+	}
+	if state.IsEmpty() {
+		fmt.Fprintf(d.log, "Warning: %s is the template of a stack, and has no state of its own, so it is not deployed.\n"+
+			"To deploy it too, apply it once by hand. To leave it out, pass --root=-//%[1]s\n", d.Name)
+	}
+	return state.IsEmpty(), nil
 }
 
 // usesMocks reports whether a plan with some variables has a mock output that the team has not allowed for an apply.
