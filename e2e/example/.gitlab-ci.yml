@@ -8,6 +8,7 @@ default:
   image: $BAZEL_IMAGE # with Git, Go, and Bazelisk as bazel
 variables:
   GIT_DEPTH: "0"
+  PLAN_ALL: { value: "false", options: ["false", "true"], description: Also plan what no commit has changed }
 
 .roots:
   id_tokens:
@@ -66,10 +67,18 @@ plan:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   resource_group: production
   environment: { name: plan, action: prepare } # for the variables of this job
+  allow_failure: { exit_codes: 10 } # if some plans fail, the others can be approved, and the job all-planned fails
   script:
-    - if [ "$CI_PIPELINE_SOURCE" = web ]; then all=true; else all=false; fi # New pipeline plans every root
-    - .git/roots ci plan --diff --lock-timeout=5m --all=$all
-  artifacts: { when: always, paths: [plans.gpg, plans/summary.md] }
+    - .git/roots ci plan --diff --lock-timeout=5m --all="$PLAN_ALL" || { test -e plans.gpg; touch plans/failed; exit 10; }
+  artifacts: { when: always, paths: [plans.gpg, plans/summary.md, plans/failed] }
+
+all-planned:
+  stage: deploy
+  needs: [plan]
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  script:
+    - test ! -e plans/failed
 
 apply:
   extends: .roots

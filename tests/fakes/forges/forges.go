@@ -1,4 +1,4 @@
-// Package forges serves, on loopback, the parts of GitHub's and GitLab's APIs that `roots ci` uses.
+// Package forges stands in for GitHub and GitLab. It serves, on loopback, the parts of their APIs that a deployment uses, and runs jobs.
 package forges
 
 import (
@@ -58,6 +58,11 @@ type State struct {
 	Comments []Comment
 	Status   int           // if it is not 0, the response to every request
 	Faults   map[int]Fault // by the number of the request, from 1
+}
+
+// Approved has required reviewers, one of whom has approved run 42.
+var Approved = State{
+	Rules: []string{"required_reviewers"}, Reviews: []Review{{State: "approved", Environment: "production", User: Reviewer}},
 }
 
 // Server has GitHub's API at URL, and GitLab's at URL/api/v4.
