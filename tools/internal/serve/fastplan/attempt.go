@@ -28,8 +28,8 @@ func (p *Planner) attached(ctx context.Context, line tfcli.CommandLine) *exec.Cm
 	return cmd
 }
 
-// try runs a command with the proxies, and waits for it even if ctx ends. It holds standard error back from the first diagnostic on, and
-// notes whether Terraform has missed the schema of a type.
+// try runs a command with the proxies, and waits for it even if ctx ends. It holds standard error back from the first diagnostic on,
+// returns that part unprinted, and notes whether Terraform has missed the schema of a type. Standard output is treated as in runHeld.
 func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) attempt {
 	stderr := heldlog.Hold(p.facts.Stderr, tfcli.FirstDiagnostic, "")
 	cmd := p.attached(context.WithoutCancel(ctx), line)

@@ -49,7 +49,8 @@ func (p *Planner) check(line tfcli.CommandLine) error {
 	return nil
 }
 
-// checkInvocation returns an error if the command has a flag outside knownFlags, or if TF_LOG* or TF_REATTACH_PROVIDERS is set.
+// checkInvocation returns an error if the command has a flag outside knownFlags, or if TF_LOG* or TF_REATTACH_PROVIDERS is set. A variable
+// with an empty value does not count.
 func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 	if unknown := line.Without(knownFlags[line.Command]...).Flags; len(unknown) > 0 {
 		return fmt.Errorf("-%s is set", unknown[0].Name)
@@ -64,7 +65,8 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 }
 
 // checkRepeatable returns an error if a second run of the command might not get the same inputs, or could not discard the first run's
-// outputs. That is the case if a flag names a pipe or another file that is not regular, and if a plan would prompt for a variable.
+// outputs. That is the case if a flag names a pipe or another file that is not regular, and if a plan would prompt for a variable. It also
+// fails for an output that is a symbolic link to an existing file, and if a plan's variables cannot be read.
 func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
 		file := fsutil.Absolute(p.facts.Dir, f.Value)
@@ -103,7 +105,7 @@ func checkOverrides(d Description) error {
 
 // CheckRoot returns why Terraform must not get TF_REATTACH_PROVIDERS for a root module, or nil. The reasons are a backend that may plan
 // remotely, an overridden provider, and any access to a state that may start a program, which would inherit the variable. backends are
-// further backends that init may reach.
+// further backends that init may reach. It may read AWS's configuration files, but starts no process.
 func CheckRoot(d Description, backends ...config.StateAccess) error {
 	if d.Backend.IsHosted() {
 		return errors.New("the backend may plan remotely")

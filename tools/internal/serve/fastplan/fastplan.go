@@ -25,7 +25,8 @@ type Planner struct {
 }
 
 // Run runs any command in the foreground, with the proxies if Prepare allows that, and returns its exit code. A signal reaches Terraform,
-// and does not kill it. If fast plans are enabled and the command saves a plan, Run notes the size of its state for the next decision.
+// and does not kill it. If fast plans are enabled and the command saves a plan, Run notes the size of its state for the next decision, if
+// that state is remote.
 func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	isFast, err := p.Prepare(ctx, line)
 	if err != nil {
@@ -47,7 +48,8 @@ func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) 
 
 // Prepare closes the proxies of the previous command, and starts new ones if fast plans are enabled, and this command may use them and
 // gains by them. isFast says whether they run. The reason why not goes to the debug log, and to the user if TFMIRROR_FAST_PLANS asks for
-// it. Prepare fails only if the context has ended.
+// it. Prepare fails only if the context has ended. It prints no reason for a command other than `plan` and `show FILE`, or for a root
+// module without providers. To decide, it may start the providers and read the state.
 func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast bool, err error) {
 	p.Close()
 	p.facts = p.Root.Describe()
@@ -69,8 +71,9 @@ func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast b
 }
 
 // RunFast runs a command with the proxies that Prepare has started, prints its result, and returns its exit code. If Terraform misses a
-// type, as when the state has changed since it was read, RunFast deletes the files that the command has written, and runs it again without
-// the proxies. After an interruption, it does not run it again.
+// type, as when the state has changed since it was read, RunFast deletes the files that the command has written, closes the proxies, tells
+// the user, and runs it again without them. After an interruption, it does not run it again, and returns context.Canceled if the discarded
+// plan had succeeded. If the first result stands, it ends the provider processes, but keeps the proxies for ShowPlan.
 func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	plans := p.outputs(line, "out")
 	all := p.outputs(line, "out", "generate-config-out")
@@ -102,7 +105,7 @@ func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, err
 
 // lacksTypes reports whether any of the plan files was made from a state with a type that the proxies have not served. Under -target,
 // Terraform reports no error for that. For an encrypted plan, lacksTypes reads the current state instead. If it can read neither, it
-// returns true.
+// returns true. Ephemeral resources do not count, and without plan files the result is false.
 func (p *Planner) lacksTypes(ctx context.Context, plans []string) bool {
 	for _, file := range plans {
 		state, err := tfcli.ReadPlanStates(file)
@@ -123,7 +126,8 @@ func (p *Planner) lacksTypes(ctx context.Context, plans []string) bool {
 }
 
 // ShowPlan runs `show -json` for a plan file, and returns the JSON without the warnings around it. It uses the proxies that have served the
-// plan, if any. If they lack a type, it closes them and runs the command again.
+// plan, if any. If they lack a type, it closes them, tells the user, and runs the command again, unless ctx has ended. Otherwise it ends
+// their provider processes afterwards. The command's standard error goes to the user.
 func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, error) {
 	p.facts = p.Root.Describe()
 	line := tfcli.Command("show", file).With(tfcli.Switch("json"), tfcli.Switch("no-color"))
@@ -143,7 +147,8 @@ func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, e
 	return p.readPlan(p.Root.Command(ctx, line), p.facts.Stderr)
 }
 
-// readPlan runs show, passes its standard error on to stderr, and returns the JSON object in its standard output.
+// readPlan runs show, passes its standard error on to stderr, and returns the JSON object in its standard output. It fails if the command
+// does, or prints no such object.
 func (p *Planner) readPlan(show *exec.Cmd, stderr io.Writer) (object json.RawMessage, err error) {
 	messages, finish, err := process.Collect(stderr)
 	if err != nil {

@@ -31,7 +31,7 @@ func (o outputs) written() (files []string) {
 	return files
 }
 
-// discard removes the files that the command has written.
+// discard removes the files that the command has written. It leaves unchanged files and symbolic links alone, and stops at the first error.
 func (o outputs) discard() error {
 	for _, file := range o.written() {
 		if err := os.Remove(file); err != nil {

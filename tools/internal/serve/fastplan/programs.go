@@ -28,7 +28,8 @@ func accessTo(b tfcli.Backend) config.StateAccess {
 // run Terraform in another directory, which would attach to this root module's providers.
 //
 // It returns true for every type that it does not know. For Google's types, the answer depends on whether executables are allowed, and for
-// those of AWS on whether a credential_process may be configured.
+// those of AWS on whether a credential_process may be configured. Any shared_* setting, or unknown settings, may configure one. For the
+// other known types, such as local, http and azurerm, it returns false.
 func mayStartProgram(access config.StateAccess, environ process.Env, dir string) bool {
 	switch access.Type {
 	case tfcli.Local, "consul", "http", "pg", "openbao", "pbkdf2", "aes_gcm", "unencrypted":
@@ -46,7 +47,8 @@ func mayStartProgram(access config.StateAccess, environ process.Env, dir string)
 }
 
 // hasCredentialProcess reports whether AWS's config or credentials file mentions credential_process anywhere. It does not look at the
-// selected profile alone, since one profile can take its credentials from another.
+// selected profile alone, since one profile can take its credentials from another. It finds the files through environ, or else in ~/.aws,
+// and resolves a relative path from dir. An unreadable file mentions nothing.
 func hasCredentialProcess(environ process.Env, dir string) bool {
 	home := environ.Get("HOME")
 	if home == "" {

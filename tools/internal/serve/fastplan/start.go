@@ -25,6 +25,9 @@ var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
 // start checks that a command gains by the proxies and may use them, starts the providers, reads the state, and sets p.proxies to proxies
 // that serve the needed types. The mode Always omits the check of the gain. After an error, which is the reason for a plain run, the caller
 // must call Close. For a root module without providers, start does nothing.
+//
+// For a plan, it notes the size of a remote state, and checks the gain again with that size. If the configuration has further provider
+// configurations than the default ones, it ends the provider processes again, to free their memory. The proxies start new ones when needed.
 func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if len(p.facts.Config.Constraints) == 0 {
 		return nil
@@ -67,8 +70,8 @@ func (p *Planner) newProxies(ctx context.Context, line tfcli.CommandLine) *schem
 	})
 }
 
-// serve has the proxies serve the types of the configuration, of its moved blocks and of state. It fails if no provider has one of the
-// configuration's types, because Terraform needs all names to suggest the right one.
+// serve has the proxies serve the types of the configuration, of its moved blocks and of state, and sets p.types to those and the built-in
+// types. It fails if no provider has one of the configuration's types, because Terraform needs all names to suggest the right one.
 func (p *Planner) serve(state tfcli.State) error {
 	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
 	if err := p.proxies.Serve(p.types); err != nil {
@@ -91,7 +94,8 @@ func (p *Planner) required() (sources []string) {
 }
 
 // startProviders starts the providers of the configuration while it reads the state, and then starts those that only the state needs. It
-// returns that state.
+// returns that state. It waits for the state even if a provider fails, and then prefers the state's error. The providers that have started
+// stay in p.proxies.
 func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -116,7 +120,8 @@ func (p *Planner) add(ctx context.Context, sources []string) error {
 	return p.proxies.Add(ctx, packages)
 }
 
-// state returns the state whose types a command needs: the current state for `plan`, and the states in the plan file for `show`.
+// state returns the state whose types a command needs: the current state for `plan`, and the states in the plan file for `show`. If the
+// current state cannot be read, the error omits the cause, which the plain plan reports.
 func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.State, error) {
 	if line.Command == "plan" {
 		state, err := p.Root.State(ctx)

@@ -31,7 +31,8 @@ type Place struct {
 }
 
 // Find returns the Place of dir, which must be absolute and without symbolic links. In Terragrunt's copy of a unit, the checkout and the
-// name are the unit's. If no checkout contains the directory, the place has workspace as its checkout, and no name.
+// name are the unit's. If no checkout contains the directory, the place has workspace as its checkout, and no name. A copy whose unit is
+// unknown has no name either. To find a unit, Find may walk checkouts and run Git; see unitOf.
 //
 // workspace is the checkout that has started with_mirror, and pwd is the value of $PWD, which Terragrunt passes on unchanged. Either may be
 // empty.
@@ -61,7 +62,8 @@ func Find(dir, workspace, pwd string) Place {
 }
 
 // spelled returns dir with the upper and lower case that its names have on the disk, and so in Git and in the locked versions. On a Mac,
-// -chdir=prod also finds Prod. It changes only the part below checkout.
+// -chdir=prod also finds Prod. It changes only the part below checkout. A directory outside checkout stays as it is, and so does a name
+// that is not on the disk.
 func spelled(checkout, dir string) string {
 	if dir == checkout || !fsutil.IsWithin(checkout, dir) {
 		return dir
@@ -95,7 +97,7 @@ func otherCase(r rune) rune {
 func (p Place) LacksUnit() bool { return p.Copy != "" && p.Unit == "" }
 
 // CheckoutOf returns the nearest directory at or above dir that is workspace or uses rules_tf_mirror, such as another worktree. It returns
-// "" if there is none. A runfiles tree is a checkout too, unless workspace is empty, as for a bundle.
+// "" if there is none below the root of the file system. A runfiles tree is a checkout too, unless workspace is empty, as for a bundle.
 func CheckoutOf(dir, workspace string) string {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if dir == workspace || usesRules(dir) || workspace != "" && bazel.IsRunfiles(dir) {

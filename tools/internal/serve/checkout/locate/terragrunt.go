@@ -43,8 +43,9 @@ func (p Place) OutputsOf() string {
 	return ""
 }
 
-// copyOf returns the top of Terragrunt's copy that contains dir, or "". That top is two levels below a .terragrunt-cache, or else it and
-// its parent are both named like hashes.
+// copyOf returns the top of the innermost copy by Terragrunt that contains dir, or "". That top is two levels below a .terragrunt-cache. Or
+// else its name and its parent's both look like hashes, differ from each other, and have at least one capital letter between them. copyOf
+// looks only at the path, and not at the disk.
 func copyOf(dir string) string {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		ofUnit := filepath.Dir(dir)
@@ -61,7 +62,7 @@ func copyOf(dir string) string {
 // unitOf returns the directory of the unit to which the copy at top belongs, or "". That is the directory whose path has the hash in the
 // name of top's parent. unitOf tries the directory above the download directory and pwd, and then searches their checkouts and workspace.
 // Only then does it assume the directory above a .terragrunt-cache, since several units may share one. In any other download directory, it
-// searches the other worktrees last.
+// asks Git for the other worktrees, and searches them last. A search that finds the unit saves a list of units in the user's cache.
 func unitOf(top, workspace, pwd string) string {
 	hash := filepath.Base(filepath.Dir(top))
 	downloads := filepath.Dir(filepath.Dir(top))
@@ -129,9 +130,9 @@ func spellings(dir string, links map[string]string) []string {
 	return all
 }
 
-// search returns the directory of the unit in checkout for which matches is true, or "". Terragrunt runs several commands in each unit, and
-// each would walk the whole repository. So search saves the units of a successful walk, and tries them first the next time. Only one path
-// has the hash, so an outdated list cannot give a wrong answer.
+// search returns the directory of the unit in checkout for which matches is true. It returns "" if there is none, or if checkout is empty.
+// Terragrunt runs several commands in each unit, and each would walk the whole repository. So search saves the units of a successful walk
+// in the user's cache, and tries them first the next time. Only one path has the hash, so an outdated list cannot give a wrong answer.
 func search(checkout, downloads string, matches func(dir string) bool) string {
 	if checkout == "" {
 		return ""
@@ -160,7 +161,7 @@ func isStillUnit(dir string) bool {
 func isUnitFile(entry fs.DirEntry) bool { return !entry.IsDir() && filekind.IsUnitFile(entry.Name()) }
 
 // unitsIn returns the directories of checkout that have a unit's configuration file. It does not enter downloads, .git, .terraform,
-// .terragrunt-cache or node_modules.
+// .terragrunt-cache or node_modules. It follows no symbolic link, and skips what it cannot read.
 func unitsIn(checkout, downloads string) (units []string) {
 	_ = filepath.WalkDir(checkout, func(file string, entry fs.DirEntry, err error) error {
 		switch {

@@ -53,10 +53,11 @@ func (r *Reader) IsRecorded(c Call) bool {
 
 // Package returns the mirror's package for a call outside registries. For a Git ref that can move, the commit is the first of these: that
 // of the directory's current block; the ref's plain package, if it serves all callers; the only commit, for a call in a test; the commit
-// that the lock target would keep for a moved call.
+// that the lock target would keep for a moved call. Any other source gets its plain package, whatever the record says.
 //
 // Both results are nil if the call is not locked. If the mirror lacks the directory's commit, the error is the reason for its refusal, or
-// ErrLacking.
+// ErrLacking. For a ref that can move, Package also fails if the record is invalid. Without a current block, it may make the slow forecast,
+// and return ErrUnrecorded as Ask does.
 func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 	source := c.Source.Package
 	plain, commits := r.packageOf(source, ""), r.commitsOf(source)
@@ -91,7 +92,8 @@ func (r *Reader) Package(c Call) (*stage.RemoteModule, error) {
 
 // isForAllCallers reports whether the mirror's package with the plain name of a ref may serve a directory that has no block for it. That
 // holds for a tag with only one locked commit, and for a hand-written entry, which is meant for the calls that the lock target cannot read.
-// With a providers.json of the former format, it also holds outside the checkout, because a copied directory had no file to take along.
+// It holds too if the mirror has no entry for the source at all. With a providers.json of the former format, it also holds outside the
+// checkout, because a copied directory had no file to take along.
 func (r *Reader) isForAllCallers(c Call) bool {
 	isTag := !c.Source.LooksLikeBranch() && len(r.commitsOf(c.Source.Package)) == 1
 	return isTag || !r.mirror.IsOnlyGathered(c.Source.Package, "") || r.IsFormer() && !r.canAsk(c.Dir)
@@ -99,7 +101,8 @@ func (r *Reader) isForAllCallers(c Call) bool {
 
 // broughtCommit returns the commit that the lock target would give a call without a current block, because the call has moved and brings
 // its commit along. It returns "" if the call would get the branch's latest commit, which only Terraform can download, or if the lock
-// target does not read the directory.
+// target does not read the directory. It makes the slow forecast, and also returns "" if that fails, or if the directory is outside the
+// checkout. Its error is that of Ask.
 func (r *Reader) broughtCommit(c Call) (string, error) {
 	if !r.canAsk(c.Dir) {
 		return "", nil
@@ -122,9 +125,10 @@ func (r *Reader) commitsOf(branch string) (commits []string) {
 	return commits
 }
 
-// CheckBranches checks the calls that follow a Git branch of which the mirror has a commit. If plans is true, it returns ErrSwitchedRef for
-// a call that has switched to the branch. For example, dev has applied ref=work, and returns to ref=main, which another call of dev
-// follows. The locked commit of main may lack the merged work, and only the lock target gives dev the latest commit.
+// CheckBranches checks the calls that follow a Git branch of which the mirror has a commit. It skips calls outside the checkout, and may
+// make the slow forecast. If plans is true, it returns ErrSwitchedRef for a call that has switched to the branch. For example, dev has
+// applied ref=work, and returns to ref=main, which another call of dev follows. The locked commit of main may lack the merged work, and
+// only the lock target gives dev the latest commit.
 //
 // Otherwise it returns a warning for the calls that get a commit although their directory has no block for it, and no hand-written entry
 // covers them. If no commit can be selected for such a call, it returns ErrUnrecorded.
@@ -159,7 +163,7 @@ func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ erro
 
 // hasSwitched reports whether the lock target would give a call the branch's latest commit, while until then the call may get an older one:
 // that of its directory, of its stack or of a hand-written entry. The forecast is slow, so hasSwitched asks for it only if the record
-// suggests a switch. calls are all calls of the directory.
+// suggests a switch. It returns false if the record does not, or if the forecast fails. calls are all calls of the directory.
 func (r *Reader) hasSwitched(c Call, calls []Call) bool {
 	record, _ := r.Of(c.Dir, c.Need()) // Package reports an invalid file
 	gainsCall := func(b tfversions.Block) bool {

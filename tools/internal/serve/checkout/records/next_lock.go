@@ -43,7 +43,7 @@ func AfterLocking() string {
 func (r *Reader) canAsk(dir string) bool { return r.NextLock != nil && filepath.IsLocal(dir) }
 
 // IsCovered reports whether the lock target reads a directory, which a directive may exclude. It also returns true if there is no forecast,
-// as outside the checkout or after an error.
+// as outside the checkout or after an error. Its first call for a directory may make the slow forecast, which the Reader keeps.
 func (r *Reader) IsCovered(dir string) bool {
 	if !r.canAsk(dir) {
 		return true
@@ -53,7 +53,7 @@ func (r *Reader) IsCovered(dir string) bool {
 }
 
 // WithoutUnused returns those of the versions of source that some directory, or a hand-written module entry, uses. It returns all versions
-// if no directory uses any of them, or if there is no checkout. dir may lie outside the checkout.
+// if no directory uses any of them, if there is no checkout, or if the slow forecast that it needs fails. dir may lie outside the checkout.
 func (r *Reader) WithoutUnused(dir, source string, versions []string) []string {
 	if r.NextLock == nil {
 		return versions
@@ -87,8 +87,9 @@ type Question struct {
 // If the lock target does not see the requirement, version is empty, and inUse has the candidates: the oldest version in use for the same
 // constraint, or else the fitting versions that directories use, or else all fitting ones.
 //
-// Ask returns ErrUnrecorded if the forecast fails, if the directory may have been renamed, and if OnlyLocked forbids a choice between
-// versions. Without a checkout to ask, it returns that error too, unless only one version fits or providers.json has the former format.
+// Ask returns ErrUnrecorded if the forecast fails, if the directory may have been renamed, and if OnlyLocked is set and the lock target
+// would select a version, unless that is the only fitting one. Without a checkout to ask, it returns that error too, unless only one
+// version fits or providers.json has the former format. The exceptions for a single fitting version do not apply to a Git ref.
 func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 	refuse := func(reason string) (string, []string, error) {
 		return "", nil, fmt.Errorf("%w: %s has no block for %s, and the mirror has %s.\n%s",
@@ -128,7 +129,8 @@ func (r *Reader) Ask(q Question) (version string, inUse []string, _ error) {
 }
 
 // WouldKeep reports whether the lock target, when it first locks dir, would keep this version of a provider from the untracked
-// .terraform.lock.hcl. It returns true if the forecast fails, and false if there is no checkout to ask.
+// .terraform.lock.hcl. It makes the slow forecast, and also returns true if that fails or has no version of the provider. It returns false
+// if there is no checkout to ask, or if the lock target does not read dir.
 func (r *Reader) WouldKeep(dir, source, version string) bool {
 	if !r.canAsk(dir) {
 		return false
@@ -139,7 +141,7 @@ func (r *Reader) WouldKeep(dir, source, version string) bool {
 }
 
 // WouldKeepModule reports whether the lock target would keep this version of a registry module for dir, because init has installed it
-// there. It returns true if the forecast fails, and false if there is no checkout to ask.
+// there. It makes the slow forecast, and returns true if that fails. It returns false if there is no checkout to ask.
 func (r *Reader) WouldKeepModule(dir, source, version string) bool {
 	if !r.canAsk(dir) {
 		return false

@@ -8,7 +8,8 @@ import (
 )
 
 // CheckNotDeleted returns the error with which the lock target would refuse dir, because its locked.tfversions was deleted, as by a
-// generator. The forecast is slow, so CheckNotDeleted asks for it only if dir has no record and Git shows a deleted file.
+// generator. The forecast is slow, so CheckNotDeleted asks for it only if dir has no record and Git shows a deleted file. It returns nil
+// without a mirror_json, outside the checkout, and if the forecast fails.
 func (r *Reader) CheckNotDeleted(ctx context.Context, dir string) error {
 	if r.mirror.MirrorJSON == "" || !r.canAsk(dir) {
 		return nil
@@ -21,7 +22,8 @@ func (r *Reader) CheckNotDeleted(ctx context.Context, dir string) error {
 }
 
 // PlaceOf returns where a block can be added to the record of a directory. isKnown is false if the lock target would not read that block,
-// or if the versions are still in a providers.json of the former format, which a new file would hide.
+// or if the versions are still in a providers.json of the former format, which a new file would hide. It is also false without a checkout
+// or a mirror_json, for an unknown directory, and after an error. PlaceOf may make the slow forecast.
 func (r *Reader) PlaceOf(dir string) (p tfversions.Place, isKnown bool) {
 	if r.checkout.Dir == "" || dir == "" || r.mirror.MirrorJSON == "" || r.IsFormer() || !r.IsCovered(dir) {
 		return p, false

@@ -40,7 +40,7 @@ type Reader struct {
 }
 
 // New returns a Reader that gets the stored record of a directory from read, which it calls once for each directory. If read is nil, no
-// directory has a stored record.
+// directory has a stored record. The unknown directory "" never has one.
 func New(mirror stage.Mirror, tool provider.Tool, read func(dir string) (*tfversions.Record, error)) *Reader {
 	r := &Reader{mirror: mirror, tool: tool}
 	r.read = once.Each(func(dir string) (*tfversions.Record, error) {
@@ -76,7 +76,8 @@ func (r *Reader) Check(dir string) error {
 }
 
 // Of returns the record of a directory from its locked.tfversions. If there is none, or isIgnored rejects it, Of derives a record for needs
-// from a providers.json of the former format. Otherwise it returns nil.
+// from a providers.json of the former format, but only for a directory inside the workspace. Otherwise it returns nil. It fails if the file
+// that it needs is invalid. If the mirror lacks a version of the record, Of makes the slow forecast.
 func (r *Reader) Of(dir string, needs ...former.Need) (*tfversions.Record, error) {
 	record, err := r.read(dir)
 	if record != nil && !r.isIgnored(dir, record) || err != nil {

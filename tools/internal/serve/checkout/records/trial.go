@@ -30,8 +30,9 @@ const tipTimeout = 20 * time.Second
 const unanswered = "?"
 
 // NoteTrial must be called before the locked package pkg replaces clone, a Git clone of another ref. If pkg follows a branch, and its
-// commit is an ancestor of the clone's HEAD other than HEAD itself, NoteTrial calls NoteReturn. Otherwise it does nothing. The clone must
-// be that of a Git source, because the .git of an archive could configure commands.
+// commit is an ancestor of the clone's HEAD other than HEAD itself, NoteTrial calls NoteReturn. Otherwise it records nothing, as also if
+// clone has no .git or lacks that commit. It runs Git in the clone, and returns the error of ctx if that has ended meanwhile. The clone
+// must be that of a Git source, because the .git of an archive could configure commands.
 func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.RemoteModule) error {
 	if _, isBranch := r.branchOf(pkg); !isBranch || !fsutil.Exists(filepath.Join(clone, ".git")) {
 		return nil
@@ -45,8 +46,9 @@ func (r *Reader) NoteTrial(ctx context.Context, file, clone string, pkg stage.Re
 }
 
 // NoteReturn is for a directory that returns from another ref to the branch of pkg. It asks the server for the branch's latest commit.
-// Unless that is the locked commit, it records the locked commit in file, so that CheckTrials fails. If the branch has not moved, the trial
-// has not been merged, and plain Terraform would drop it too. NoteReturn does nothing for a package that follows no branch.
+// Unless that is the locked commit, it records the locked commit in file, so that CheckTrials fails. It does so too if there is no answer
+// within 20 seconds, and CheckTrials then asks again. If the branch has not moved, the trial has not been merged, and plain Terraform would
+// drop it too. NoteReturn does nothing for a package that follows no branch, or if file already has the server's answer for this commit.
 func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteModule) error {
 	if _, isBranch := r.branchOf(pkg); !isBranch {
 		return nil
@@ -58,7 +60,8 @@ func (r *Reader) NoteReturn(ctx context.Context, file string, pkg stage.RemoteMo
 
 // askAboutTrial asks the server for the latest commit of pkg's branch, and updates trials and file. If the branch has moved, it records the
 // locked commit. Without an answer, it records that commit with the mark unanswered. If the branch has not moved, it removes such a marked
-// entry. It does not ask again about an entry that the server has confirmed.
+// entry. It does not ask again about an entry that the server has confirmed. If ctx ends meanwhile, it returns that error, and changes
+// nothing.
 func (r *Reader) askAboutTrial(ctx context.Context, file string, trials map[string]string, pkg stage.RemoteModule) error {
 	branch, commit := module.WithoutCommit(pkg.Source), pkg.Package.Commit
 	if trials[branch] == commit {
@@ -106,8 +109,8 @@ func (r *Reader) Tip(ctx context.Context, dir string, pkg stage.RemoteModule) st
 }
 
 // CheckTrials returns ErrBehindTrial if one of the calls still gets the commit that NoteReturn has recorded in file. For an entry that the
-// server has not answered yet, it asks again, and accepts the call if the branch has not moved. The error says how to upgrade the branch,
-// and how to drop the trial.
+// server has not answered yet, it asks again, and saves the answer in file. It accepts the call if the branch has not moved, but not if
+// there is still no answer. A call without a package passes. The error says how to upgrade the branch, and how to drop the trial.
 func (r *Reader) CheckTrials(ctx context.Context, file string, calls []Call) error {
 	var trials map[string]string
 	fsutil.LoadJSON(file, &trials)

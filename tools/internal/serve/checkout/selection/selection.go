@@ -80,8 +80,9 @@ type Choice struct {
 // Select returns the version of a requirement. Fetching, linking, refreshing and advice all use this result.
 //
 // The present version stays if its .terraform.lock.hcl is the user's, or may be the user's and OverrulesFile is false. It also stays if the
-// directory's targets disagree, or if nothing is locked for the directory and the mirror has that allowed version. In all other cases, the
-// result is that of Fresh. An upgrade ignores the present version, except as upgradeUsersFile says.
+// directory's targets disagree, or if nothing is locked for the directory and the mirror has that allowed version. Those two rules do not
+// apply if the unit's source commits a version. In all other cases, the result is that of Fresh. An upgrade ignores the present version,
+// except as upgradeUsersFile says.
 func Select(f Factors) Choice {
 	fresh := Fresh(f)
 	switch {

@@ -21,7 +21,8 @@ type Lockfile struct {
 }
 
 // ReadLockfile reads the extension's entries in the MODULE.bazel.lock of a checkout. If the file is missing, the result has no package, and
-// there is no error.
+// there is no error. An unreadable or invalid file is an error. From a file without facts, as Bazel before 8.5 writes it, the result keeps
+// the whole text.
 func (r Baseline) ReadLockfile(checkout string) (Lockfile, error) {
 	id, err := lockfile.ParseID(r.Extension)
 	if err != nil {

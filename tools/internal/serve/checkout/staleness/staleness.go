@@ -60,8 +60,8 @@ type File struct {
 // Names returns the files that Take reads: MODULE.bazel.lock, and then the mirror_json files.
 func Names(mirrorJSON []string) []string { return slices.Concat([]string{bazelLockfile}, mirrorJSON) }
 
-// Take returns the Baseline of a workspace: digests of the extension's facts in MODULE.bazel.lock, and of the mirror_json files. A missing
-// file is no error.
+// Take returns the Baseline of a workspace: digests of the extension's facts in MODULE.bazel.lock, and of the mirror_json files. A file
+// that is missing or cannot be parsed is no error, but one that cannot be read is.
 func Take(workspace, extension string, mirrorJSON []string) (Baseline, error) {
 	r := Baseline{Workspace: workspace, Extension: extension}
 	for _, name := range Names(mirrorJSON) {
@@ -75,10 +75,11 @@ func Take(workspace, extension string, mirrorJSON []string) (Baseline, error) {
 }
 
 // Check returns ErrStale, or ErrStaleBundle for a bundle, with advice, if checkout locks something else than the baseline. Changes of
-// formatting and of other extensions do not matter.
+// formatting and of other extensions do not matter. A file that cannot be parsed counts as changed, and one that cannot be read gives
+// another error.
 //
 // If checkout is empty or locks nothing with these rules, Check looks at the checkout that has set the shell up instead. If that locks
-// nothing either, a shell passes.
+// nothing either, a shell passes, but a bundle that has locked something does not.
 func (r Baseline) Check(checkout string) error {
 	checkout = cmp.Or(checkout, r.Workspace)
 	var changed string
@@ -117,7 +118,8 @@ func (r Baseline) Check(checkout string) error {
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }
 
-// Again returns a copy of the baseline with the digests that its files have now in r.Workspace.
+// Again returns a copy of the baseline with the digests that its files have now in r.Workspace. It fails if a file exists, but cannot be
+// read.
 func (r Baseline) Again() (_ Baseline, err error) {
 	r.Files = slices.Clone(r.Files)
 	for i := 0; i < len(r.Files) && err == nil; i++ {
@@ -144,8 +146,8 @@ func (r Baseline) HasSameReleases(checkout string) bool {
 	})
 }
 
-// FindUnreadable returns the name of a file in r.Workspace that keeps Bazel from answering: one with a merge conflict, or a
-// MODULE.bazel.lock that is not valid JSON. It returns "" if there is none.
+// FindUnreadable returns the name of a file in r.Workspace that keeps Bazel from answering: one of the baseline's files or MODULE.bazel
+// with a merge conflict, or a MODULE.bazel.lock that is not valid JSON. It returns "" if there is none.
 func (r Baseline) FindUnreadable() string {
 	if name := r.FindConflict(r.Workspace); name != "" {
 		return name
@@ -179,8 +181,8 @@ func (r Baseline) FindConflict(checkout string) string {
 	return ""
 }
 
-// Advice returns the text that tells the user how to update a shell in checkout, with the eval line. For a bundle, it says how to export it
-// again.
+// Advice returns the text that tells the user how to update a shell in checkout, with the eval line. That line repeats how the shell was
+// set up: with Bazel or a short command, and with or without --locked. For a bundle, it says how to export it again.
 func (r Baseline) Advice(checkout string) string {
 	run := strings.TrimSpace("bazel run "+r.Flags) + " "
 	if r.IsBundle {
@@ -198,7 +200,8 @@ func (r Baseline) Advice(checkout string) string {
 }
 
 // reread returns the digests of a file as checkout has it now. If its bytes are unchanged, it returns recorded without parsing. A missing
-// file locks nothing. For a file that cannot be parsed, the digest of its bytes stands for its content.
+// file locks nothing. For a file that cannot be parsed, the digest of its bytes stands for its content. It fails only if the file cannot be
+// read. It may keep the hash of a large file in the user's cache.
 func (r Baseline) reread(checkout string, recorded File) (File, error) {
 	path := filepath.Join(checkout, recorded.Name)
 	if recorded.Bytes != "" {
@@ -227,7 +230,7 @@ func (r Baseline) reread(checkout string, recorded File) (File, error) {
 
 // digestFacts returns a digest of the extension's facts in the text of MODULE.bazel.lock, and a digest of only those about Terraform and
 // OpenTofu themselves. Either is empty if there are no such facts. It ignores the marks of unresolved entries, and the facts of stack
-// files.
+// files. It fails if the text or the extension's name cannot be parsed.
 func digestFacts(text []byte, extension string) (content, releases string, _ error) {
 	id, err := lockfile.ParseID(extension)
 	if err != nil {
@@ -253,7 +256,7 @@ func digestFacts(text []byte, extension string) (content, releases string, _ err
 }
 
 // digestEntries returns a digest of the entries in the text of a mirror_json, which does not depend on its formatting. It returns "" for an
-// empty list.
+// empty list, and fails if the text is no JSON list. A byte order mark does not matter.
 func digestEntries(text []byte) (string, error) {
 	var entries []any
 	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &entries); err != nil || len(entries) == 0 {

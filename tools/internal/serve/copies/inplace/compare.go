@@ -80,7 +80,8 @@ type Difference struct {
 func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing, d.Extra) }
 
 // Compare returns how the copy differs from the package that has files. It ignores the copy's own files, and further files that are not
-// configuration. It changes nothing in the copy, and keeps an index so that it need not hash an unchanged file again.
+// configuration. It changes nothing in the copy, and saves an index in the user's cache, so that it need not hash an unchanged file again.
+// An unreadable file counts as missing. The files of c.Executable that have lost that mode are in LostModes.
 func (c Copy) Compare(files Files) (d Difference) {
 	x := c.openIndex(files)
 	c.fingerprints(x, c.isOwn, func(name, packaged, found string, id fsutil.Identity) {

@@ -24,8 +24,8 @@ func executablesIn(dir string, files Files) []string {
 func isExecutable(file string) bool { return ownersMode(file)&0o100 != 0 }
 
 // RestoreExecutable makes the named files executable for whoever can read them, as after a CI artifact has lost their modes. It skips the
-// copy's own files, and those that a symbolic link leads to. It replaces a file instead of changing its mode, since it may be a hard link
-// into Terragrunt's store.
+// copy's own files, those that a symbolic link leads to, and those that are missing, not regular or executable already. It stops at the
+// first error. It replaces a file instead of changing its mode, since it may be a hard link into Terragrunt's store.
 func (c Copy) RestoreExecutable(names []string) error {
 	for _, name := range names {
 		file := c.path(name)
@@ -41,8 +41,8 @@ func (c Copy) RestoreExecutable(names []string) error {
 	return nil
 }
 
-// isReallyInside reports whether name is a path inside the copy on which no symbolic link lies, including the copy itself. A name from a
-// stamp may also have "..".
+// isReallyInside reports whether name is a path inside the copy on which no symbolic link lies, including the copy itself. It is also false
+// for a name that leads outside with "..", as one from a stamp may.
 func (c Copy) isReallyInside(name string) bool {
 	inside := filepath.Join(fsutil.RealPath(filepath.Dir(c.Dir)), filepath.Base(c.Dir), name)
 	return filepath.IsLocal(name) && fsutil.RealPath(c.path(name)) == inside

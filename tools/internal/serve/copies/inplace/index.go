@@ -42,7 +42,8 @@ var unknown = strings.Repeat("\x00", knownSize)
 // note returns the place in the user's cache where the copy's index is kept.
 func (c Copy) note() remember.Note { return remember.NoteOf("index", c.Dir) }
 
-// openIndex reads the copy's saved index, up to any damage, and adds an entry with an unknown hash for each of files that it lacks.
+// openIndex reads the copy's saved index, up to any damage, and adds an entry with an unknown hash for each of files that it lacks. It
+// keeps the entries of other packages, and writes nothing.
 func (c Copy) openIndex(files Files) *index {
 	x := &index{note: c.note(), entries: make([]entry, 0, len(files))}
 	var listed int
@@ -100,8 +101,8 @@ func (x *index) identify(top string, skips func(name string) bool, visit func(e 
 }
 
 // fingerprints calls visit for each file of the index's package that skips does not exclude, in the order of their names. packaged is the
-// package's fingerprint, and found that of the copy's file. It hashes only the files whose identity has changed, and saves the index
-// afterwards.
+// package's fingerprint, and found that of the copy's file, or "" if that is missing or unreadable. It hashes only the files whose identity
+// has changed, and saves the index afterwards.
 func (c Copy) fingerprints(x *index, skips func(name string) bool, visit func(name, packaged, found string, id fsutil.Identity)) {
 	defer x.save()
 	x.identify(c.Dir, skips, func(e *entry, id fsutil.Identity, isSettled bool) {
@@ -118,7 +119,8 @@ func (c Copy) fingerprints(x *index, skips func(name string) bool, visit func(na
 }
 
 // indexBeforeMove saves the index of a package that is about to become the copy, with the hashes that the package already has. So the next
-// command need not hash the files. Renaming their directory keeps their identities, and until then nothing else writes to them.
+// command need not hash the files. Renaming their directory keeps their identities, and until then nothing else writes to them. It records
+// no hash for the copy's own files, or for files that are too young for their identity to be trusted.
 func (c Copy) indexBeforeMove(p Package) {
 	x := &index{note: c.note()}
 	x.add(p.Files)
@@ -130,7 +132,8 @@ func (c Copy) indexBeforeMove(p Package) {
 	x.save()
 }
 
-// record stores the identity and the SHA-256 of a file in its entry. It stores nothing for an unreadable file, which has no hash.
+// record stores the identity and the SHA-256 of a file in its entry, and marks the index as changed. It stores nothing for an unreadable
+// file, which has no hash.
 func (x *index) record(e *entry, id fsutil.Identity, hash string) {
 	if identity := encode(id); identitySize+len(hash) == knownSize { // an unreadable file has no hash
 		e.known, x.isChanged = string(identity[:])+hash, true

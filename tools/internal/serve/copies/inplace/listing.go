@@ -10,8 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// others returns the names of the copy's files that are not in files. x is the index for that package. With TrustsDirectories, it reuses
-// the previous result as long as no directory of the copy has changed.
+// others returns the names of the copy's files that are not in files, except for those in .git. x is the index for that package. With
+// TrustsDirectories, it saves the result in the user's cache, and reuses it as long as no directory of the copy has changed.
 func (c Copy) others(files Files, x *index) []string {
 	list := func() []string {
 		return slices.DeleteFunc(fsutil.ListFiles(c.Dir), func(name string) bool { return files[name] != "" })

@@ -60,6 +60,8 @@ func duplicate(from, to string) error {
 	return os.Symlink(target, to)
 }
 
+// duplicateDir creates the directory to, which must not exist, duplicates the entries of from into it, and then gives it mode. After an
+// error, a partial copy stays.
 func duplicateDir(from, to string, mode fs.FileMode) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
@@ -76,6 +78,8 @@ func duplicateDir(from, to string, mode fs.FileMode) error {
 	return os.Chmod(to, mode)
 }
 
+// duplicateFile copies from to the file to, which must not exist, and gives that exactly mode, whatever the umask is. After an error, a
+// partial file may stay.
 func duplicateFile(from, to string, mode fs.FileMode) error {
 	in, err := os.Open(from)
 	if err != nil {

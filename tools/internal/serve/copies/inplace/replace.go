@@ -34,6 +34,10 @@ type Result struct {
 //
 // Each change is one rename or removal, so the three directories must be on one file system, and a second call completes a killed
 // one. The caller keeps other processes out, and until Replace returns, its stamp must keep old and vouch for no package.
+//
+// A file that already has the new content and mode stays. Directories that become empty are removed, unless the new package has them. An
+// own file is deleted only if it is an unchanged file of old. If any other own file is in the way, Replace returns ErrInTheWay before it
+// changes anything. If it creates the copy, it may save the index for Compare in the user's cache.
 func (c Copy) Replace(old Files, p Package, aside string) (Result, error) {
 	result := Result{Files: p.Files}
 	obsolete, displaced, err := c.classify(old, p.Files, p.Dir)
@@ -83,7 +87,8 @@ func (c Copy) SetAside(aside string) (string, error) {
 }
 
 // Detach replaces each of files that is a hard link in the copy with an independent file of the same content and mode. An edit in this
-// copy, or under another name, then stays where it was made. It skips the copy's own files.
+// copy, or under another name, then stays where it was made. It skips the copy's own files. It stops at the first error, and does nothing
+// outside Unix.
 func (c Copy) Detach(files Files) error {
 	for name := range files {
 		info, err := os.Lstat(c.path(name))
@@ -101,7 +106,7 @@ func (c Copy) Detach(files Files) error {
 //
 // A file that already has the wanted content and mode stays. obsolete has the unchanged files of old, and the wanted files with another
 // mode. displaced has the edited files of either package, configuration that neither has, and files in the new package's way. The copy's
-// own files stay, and classify returns ErrInTheWay if one of them is in the way.
+// own files stay, unless they are unchanged files of old, and classify returns ErrInTheWay if one of them is in the way.
 func (c Copy) classify(old, wanted Files, fresh string) (obsolete, displaced []string, err error) {
 	for _, name := range fsutil.ListFiles(c.Dir) {
 		isPackaged := old[name] != "" || wanted[name] != "" || fsutil.IsRegular(filepath.Join(fresh, name)) // the disk may ignore case
@@ -172,7 +177,8 @@ func (p Package) addMissing(from, to string) error {
 	return nil
 }
 
-// removeEmptyTree removes dir and the directories below it. It deletes no file, and fails if there is one.
+// removeEmptyTree removes dir and the directories below it. It deletes no file, and fails if there is one. The empty directories beside
+// such a file are removed all the same.
 func removeEmptyTree(dir string) error {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {

@@ -9,7 +9,7 @@ import (
 )
 
 // Rewritten returns the package's data files that the copy has with other content, each with its present SHA-256. It omits configuration,
-// the copy's own files, and files that are missing or not regular.
+// the copy's own files, and files that are missing or not regular. Like Compare, it updates the copy's index in the user's cache.
 func (c Copy) Rewritten(files Files) Files {
 	rewritten := Files{}
 	isNoData := func(name string) bool { return c.IsConfiguration(name) || c.isOwn(name) }

@@ -22,8 +22,9 @@ func HowToLockList() string {
 	return "To verify the addition and update the lock file, run: " + hub.LockCommand()
 }
 
-// Warning returns a warning about the selected version c, or "". It warns if no version is locked for the directory, so that c is a guess;
-// if locked.tfversions overrules a .terraform.lock.hcl that may be committed; and if a new checkout would get another version.
+// Warning returns a warning about the selected version c, or "". It warns if no version is locked for the directory, so that c is a guess
+// among several or the lock target has yet to record it; if locked.tfversions overrules a .terraform.lock.hcl that may be committed; and if
+// a new checkout would get another version. It returns only one warning, and none about an overruled file during an upgrade.
 func (l *Locked) Warning(f selection.Factors, c selection.Choice) string {
 	name := pin.Short(f.Required.Source, l.tool)
 	isOpen := f.LacksBlock && (c.Reason == selection.Unrecorded || c.Reason == selection.Retained)

@@ -13,7 +13,7 @@ import (
 )
 
 // Guard returns the guard with which an apply keeps other commands from replacing the module copies in dataDir. It returns the zero value
-// if there is no copy.
+// if the modules directory is missing, or has only regular files. It takes no lock itself.
 func (l *Locked) Guard(dataDir string) inuse.Guard {
 	modules := fsutil.Absolute(l.place.Dir, modulesDir(dataDir))
 	entries, _ := os.ReadDir(modules)
@@ -42,7 +42,8 @@ func (d *directory) checkUnused(key string) error {
 }
 
 // checkDownloads returns inuse.ErrApplying if an apply is using a copy that Terraform itself is about to replace. Those are the copies of
-// unlocked calls whose source or version has changed. With an upgrade flag, they are all copies, as soon as any call is unlocked.
+// unlocked calls whose source or version has changed, or whose called directory is missing. With an upgrade flag, they are all copies, as
+// soon as any call is unlocked.
 func (w *walk) checkDownloads() error {
 	for _, u := range w.unlocked {
 		if w.isUpgrade || w.hasChanged(u.call) {

@@ -37,7 +37,8 @@ type choice struct {
 	warning string // set if no version is locked for the call, as from Locked.Warning
 }
 
-// Package returns the package that a new checkout gets for a call. Both results are nil if the call is not locked.
+// Package returns the package that a new checkout gets for a call. Both results are nil if the call is not locked. Its other errors are
+// those of choose. It fetches nothing, but may make the slow forecast of package records.
 func (l *Locked) Package(call config.Call, source module.Source) (*stage.RemoteModule, error) {
 	chosen, err := l.choose(call, source, "", false)
 	if errors.Is(err, errNotLocked) {
@@ -47,7 +48,8 @@ func (l *Locked) Package(call config.Call, source module.Source) (*stage.RemoteM
 }
 
 // callOf returns a call as package records takes it. The record of a call in a -test-directory is that directory's own, because the lock
-// target treats it as a separate directory. In a target that is not a root target, the call is stateless.
+// target treats it as a separate directory. In a target that is not a root target, the call is stateless. If the directory is unknown, the
+// call's Dir and Home are empty.
 func (l *Locked) callOf(call config.Call, source module.Source) records.Call {
 	c := records.Call{Source: source, Site: call.Site, IsInUnit: l.place.Unit != ""}
 	if l.isTarget {
@@ -62,7 +64,8 @@ func (l *Locked) callOf(call config.Call, source module.Source) records.Call {
 
 // choose returns the package for a call: from chooseVersion for a registry's module, and otherwise from the directory's record. present is
 // the version of the call's installed copy, or "". If the mirror has no package for the call, the error is the reason for its refusal,
-// records.ErrLacking or errNotLocked.
+// records.ErrLacking or errNotLocked. For a target, a missing commit gives errNotLocked instead of records.ErrLacking. choose also passes
+// on the errors of an invalid record and of a version that cannot be decided.
 func (l *Locked) choose(call config.Call, source module.Source, present string, isUpgrade bool) (choice, error) {
 	if source.IsRegistry() {
 		return l.chooseVersion(call, source, present, isUpgrade)
@@ -79,7 +82,9 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 // lock target would.
 //
 // It returns ErrPinConflict if the directory's root targets have different versions, except in an upgrade. For a target, it never guesses:
-// a call without a locked version gets errNotLocked.
+// a call without a locked version gets errNotLocked. It passes on the errors of lockedModules and expectModule. If the selected version has
+// no package, the error is the reason for its refusal, or records.ErrLacking, or errNotLocked for a target or if no version fits. A refusal
+// of the call's constraint also fails any call without a locked version. The choice has a warning if its version is a guess.
 func (l *Locked) chooseVersion(call config.Call, source module.Source, present string, isUpgrade bool) (choice, error) {
 	r := pin.Requirement{Kind: pin.Module, Source: source.Package, Constraint: strings.TrimSpace(call.Version)}
 	factors := selection.Factors{Required: r, Present: present, IsUpgrade: isUpgrade}
@@ -136,7 +141,8 @@ func (l *Locked) chooseVersion(call config.Call, source module.Source, present s
 }
 
 // expectModule returns the factors of a call without a current block, with Matching set to the version that the lock target would give it.
-// If the record still has a fitting block of a removed call, that is its version, except under --locked. Otherwise expect decides.
+// If the record still has a fitting block of a removed call, that is its version, except under --locked or if the mirror has no allowed
+// version. Otherwise expect decides. An invalid record is an error.
 func (l *Locked) expectModule(factors selection.Factors, call config.Call, source module.Source) (selection.Factors, error) {
 	dir := l.callOf(call, source).Dir
 	find := func(record *tfversions.Record) tfversions.Blocks {
@@ -155,7 +161,9 @@ func (l *Locked) expectModule(factors selection.Factors, call config.Call, sourc
 
 // expect returns f with Matching set to the version that the lock target would select for dir, and without the mirrored versions that no
 // directory uses. find returns the requirement's blocks in a record. If fewer than two versions are allowed, f stays as it is. If the
-// directory already has an allowed version that is in use, the lock target is not asked, except under --locked.
+// directory already has an allowed version that is in use, Matching stays as it is, except under --locked. If the lock target does not see
+// the requirement, a Matching that is set stays, and an empty one becomes the newest candidate of records.Reader.Ask. expect makes the slow
+// forecast, and returns the error of Ask.
 func (l *Locked) expect(f selection.Factors, dir string, find func(*tfversions.Record) tfversions.Blocks) (selection.Factors, error) {
 	allowed := f.Allowed()
 	if len(allowed) < 2 {
@@ -193,9 +201,11 @@ func (l *Locked) find(all tfversions.Blocks, call config.Call, source module.Sou
 
 // lockedModules returns the locked version of a call for each root target of the directory, by label, or under "" if there is no such
 // target. That is the version of the current block, or else that of a hand-written entry with the call's constraint, or else the newest one
-// that the target lists. A target without any of these is omitted.
+// that the target lists. A target without any of these is omitted. Outside the checkout, the hand-written entry is used only for a running
+// target.
 //
-// It returns ErrSeveralBlocks if several blocks fit, and an error if the running target's list lacks the version of the block.
+// It returns ErrSeveralBlocks if several blocks fit, and an error if the record is invalid, or if the running target's list lacks the
+// version of the block.
 func (l *Locked) lockedModules(
 	factors selection.Factors, call config.Call, source module.Source, isGathered bool,
 ) (map[string]string, error) {

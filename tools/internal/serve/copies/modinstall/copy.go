@@ -104,7 +104,8 @@ func openDirectory(l *Locked, dataDir string) *directory {
 }
 
 // noticeDownloads reduces a stamp to its list of files, in memory, if plain Terraform or a root target has replaced its copy. The copy then
-// counts as a download, and not as an edited package. It sees that from another source or version in modules.json, or from a new .git.
+// counts as a download, and not as an edited package. It sees that from another source or version in modules.json, or from a .git that is
+// new or gone. The stamp of a call that modules.json lacks is reduced too.
 //
 // Terraform clones a package for only one call, which may be a new one, and gives its other calls the same files without .git. So a touched
 // copy with the files of such a new clone is a download too.
@@ -161,7 +162,8 @@ func (d *directory) versionOf(key string, source module.Source) string {
 }
 
 // isServed reports whether a call has a copy of pkg, edited or not: modules.json has the call's source and version, the stamp is that of
-// pkg, and the recorded directory exists at the expected place in the copy. It compares no file.
+// pkg, and the recorded directory exists at the expected place in the copy. It compares no file. It is false for a copy with symbolic links
+// if pkg is to have plain files in their place.
 func (d *directory) isServed(call config.ModuleEntry, pkg *stage.RemoteModule) bool {
 	old := d.old[call.Key]
 	call.Dir = old.Dir
@@ -184,11 +186,12 @@ func (d *directory) isCurrent(call config.ModuleEntry, pkg *stage.RemoteModule) 
 }
 
 // keeps compares all files of a served copy with its stamp, and reports whether the copy can stay. It also makes files executable again
-// that have lost their mode.
+// that have lost their mode. If the copy stays and no configuration file differs, keeps updates the stamp's Stat in memory, so that later
+// commands take the copy for untouched.
 //
 // An unchanged copy stays. An edited one stays with a warning, as with plain Terraform, unless isUpgrade is set. A copy must be replaced if
-// it lacks all files, or if missing data files are its only difference. Those are no edit, because root targets omit BUILD files, and
-// archives of CI omit hidden ones.
+// it lacks all files, or if missing data files are its only difference. Missing data files are no edit, because root targets omit BUILD
+// files, and archives of CI omit hidden ones.
 func (d *directory) keeps(key string, isUpgrade bool) bool {
 	s, files := d.stamps[key], d.copyOf(key)
 	stat := d.statOf(d.old[key])
@@ -217,7 +220,8 @@ func (d *directory) keeps(key string, isUpgrade bool) bool {
 	return true
 }
 
-// forgetStamps deletes the file with the stamps of all copies. Call it when Terraform is about to replace them all.
+// forgetStamps deletes the file with the stamps of all copies, if it exists, but leaves d.stamps as it is. Call it when Terraform is about
+// to replace all copies.
 func (d *directory) forgetStamps() error {
 	if err := os.Remove(filepath.Join(d.path, stampsFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err

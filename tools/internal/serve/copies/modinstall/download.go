@@ -26,6 +26,9 @@ func (d *directory) isDownload(key string) bool {
 // noteAdoption must be called before a package replaces the copy of a call. It marks the new copy as adopted if the old one was Terraform's
 // own download, or was adopted itself, and has the wanted source and version. That version may be the user's choice and no guess of ours,
 // so the lock target keeps it when it first locks the directory.
+//
+// If it adopts a copy in a directory that has never been locked, it also has Records make and keep its slow forecast now, while
+// modules.json still has the call.
 func (d *directory) noteAdoption(wanted config.ModuleEntry) {
 	old, isUsers := d.old[wanted.Key], d.isDownload(wanted.Key) || d.stamps[wanted.Key].IsAdopted
 	d.adopted[wanted.Key] = isUsers && old.Source == wanted.Source && old.Version == wanted.Version
@@ -36,11 +39,11 @@ func (d *directory) noteAdoption(wanted config.ModuleEntry) {
 
 // withDownload returns the stamp with which a copy is replaced. A served copy keeps its stamp. For Terraform's own download, the stamp
 // lists the downloaded files, so that the replacement removes them. Otherwise fileset() would find a data file that the locked package
-// lacks. These are the files of the clone's commit. After a change of the source or version, or without a record, they are all files, since
-// Terraform would delete them all.
+// lacks. The listed files are those of the clone's commit, for which withDownload runs Git, and any that the old stamp lists. After a
+// change of the source or version, or without a record, they are all files, since Terraform would delete them all.
 //
 // untouched is true for those files in which nothing shows an edit. They are set aside all the same, but without a warning, since they only
-// differ from another release.
+// differ from another release. withDownload does not store the stamp.
 func (d *directory) withDownload(
 	ctx context.Context, wanted config.ModuleEntry, pkg *stage.RemoteModule,
 ) (_ moduleStamp, untouched inplace.Clone) {
@@ -67,8 +70,8 @@ func (d *directory) withDownload(
 }
 
 // committedFiles returns the files of the commit that Terraform has downloaded for a call, and whether each is unchanged. Of several calls
-// of one package, only one gets a .git. For the others, committedFiles compares their files with the commit of that clone. The result is
-// empty if there is no clone.
+// of one package, only one gets a .git. For the others, committedFiles compares their files with the commit of that clone. It runs Git, and
+// the result is empty if there is no clone.
 func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) inplace.Clone {
 	if clone := inplace.ReadClone(ctx, d.packageDir(key)); clone != nil {
 		return clone
@@ -87,7 +90,8 @@ func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.R
 }
 
 // noteTrial must be called before pkg replaces the copy of a call. If that copy is Terraform's own clone of another Git source, such as
-// another ref, noteTrial passes it to records.Reader.NoteTrial. Otherwise it does nothing.
+// another ref, noteTrial passes it to records.Reader.NoteTrial, which may ask the server and write the file of trials. Otherwise it does
+// nothing.
 func (d *directory) noteTrial(ctx context.Context, key string, pkg *stage.RemoteModule) error {
 	tried, _ := module.ParseSource(d.old[key].Source, d.locked.tool)
 	if !d.isDownload(key) || !tried.IsGit() || tried.Package == module.WithoutCommit(pkg.Source) {

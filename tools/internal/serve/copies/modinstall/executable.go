@@ -2,8 +2,9 @@ package modinstall
 
 import "rules_tf_mirror/tools/internal/serve/packages/stage"
 
-// listExecutable adds the names of the executable files to a stamp from an earlier release, which lacks them. For that it fetches and
-// unpacks pkg, and ignores a failure. It does nothing in a refresh, or if the stamp is that of another package.
+// listExecutable adds the names of the executable files to a stamp from an earlier release, which lacks them. For that it fetches pkg and
+// unpacks it into a scratch directory, and ignores a failure. It changes the stamp only in memory. The batch keeps the result, or the
+// failure, for a later replacement. It does nothing in a refresh, or if the stamp is that of another package.
 func (w *walk) listExecutable(key string, pkg *stage.RemoteModule) {
 	s := w.dir.stamps[key]
 	if s.Executable != nil || !s.isOf(pkg.Package) || w.isRefresh {

@@ -29,7 +29,8 @@ func (l *Locked) Forecast(c Command, facts fact.Facts) *Forecast {
 }
 
 // Options returns o changed so that reading the configuration follows remote calls through the facts, instead of the installed modules.
-// That reading adds the packages that have no copy yet to f.Modules.
+// That reading adds the packages that have no copy yet to f.Modules. If o has a TestDir, that reading omits the tests. It treats a call
+// with an absolute path in the checkout as a local one.
 func (f *Forecast) Options(o config.Options) config.Options {
 	o.Tests = o.Tests && o.TestDir == "" // a RemoteCall does not say that it is in such a test, which has its own versions
 	o.Remote = f.visit
@@ -42,7 +43,8 @@ func (f *Forecast) Options(o config.Options) config.Options {
 }
 
 // visit selects the package of a remote call, and adds it to f.Modules unless some copy already has it. It returns the calls inside that
-// module, from the facts. It returns nil if the call has no package, or the facts lack its calls.
+// module, from the facts. It returns nil if the call has no package, or the facts lack its calls. In the last case, the package is added
+// all the same. Two calls of one package add it twice. A call whose source or version is invalid or unknown has no package.
 func (f *Forecast) visit(remote config.RemoteCall) *config.Remote {
 	l := f.dir.locked
 	call := config.Call{Site: remote.Site, Source: remote.Source, Version: remote.Version}

@@ -59,12 +59,14 @@ type Result struct {
 	Calls []records.Call // all remote ones
 }
 
-// Install puts the locked modules into place before init or get, and does nothing for other commands. It writes nothing unless the
-// directory calls a locked module. After an error, Terraform must not run, since it would download what has been refused.
+// Install puts the locked modules into place before init or get, and does nothing for other commands, or with -get=false. It waits for
+// other commands in the directory. It writes no copy unless the directory calls a locked module, or an absolute path in the checkout, which
+// gets a link. After an error, Terraform must not run, since it would download what has been refused.
 //
 // Calls that are not locked, and remote modules under -from-module, are left to Terraform with a warning. Under --locked, they cause
 // ErrUnverified. With an upgrade flag, the result has a flag that keeps Terraform from downloading the modules again, unless some call is
-// not locked: Terraform then downloads all of them.
+// not locked: Terraform then downloads all of them, so Install deletes the stamps. It returns inuse.ErrApplying if it or Terraform would
+// replace a copy that an apply is using.
 func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
 	if from := c.Line.Value("from-module"); from != "" && l.needsDownload(from) {
 		if !c.OnlyLocked {
@@ -147,8 +149,10 @@ type pass struct {
 // errQueued says that a call is in the batch of this pass, so its module cannot be read yet.
 var errQueued = errors.New("the copy is about to be replaced")
 
-// run takes the directory's file locks, serves all remote calls, and then saves modules.json and the stamps. It saves them only if a call
-// was served, or in a refresh. A call that fails does not keep the others from being served, and the error joins all failures.
+// run waits for the directory's file locks, removes leftover scratch directories, serves all remote calls, and then saves modules.json and
+// the stamps. It saves them only if a call was served, or in a refresh. A call that fails does not keep the others from being served, and
+// the error joins all failures. Except in a refresh or for a root target, the failures include the result of checkDownloads. run goes on if
+// it cannot get a lock. If ctx has ended by then, run returns that error, and leaves w.dir nil.
 func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	root := w.locked.place.Dir
 	if w.target == nil { // a root target has its own lease instead
@@ -179,8 +183,9 @@ func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	return result, errors.Join(w.failures...)
 }
 
-// turnAt returns the functions that take and end this command's turn at the modules directory. take locks that directory, unless it is
-// locked already or does not exist yet, so a first init calls take again after creating it.
+// turnAt returns the functions that take and end this command's turn at the modules directory. take locks that directory, unless this
+// command has locked it already, or it does not exist yet, so a first init calls take again after creating it. take waits silently for
+// another command's turn to end. It gives up without an error if ctx ends, or if files cannot be locked.
 //
 // This lock also excludes a command in a container, which has another path and cache. The root module's directory cannot serve, because a
 // script may run `flock . terraform init`.
@@ -200,7 +205,8 @@ func turnAt(ctx context.Context, modules string) (take, end func()) {
 
 // serveAll gives every locked call its copy, and returns the records of all calls for modules.json. Each pass reads the configuration,
 // stops at the copies that need replacing, and replaces them together. The next pass finds the calls in those copies, and the last one sees
-// the whole configuration.
+// the whole configuration. After each pass, it deletes the scratch directories. It leaves the failures in w.failures, and the caller saves
+// the records.
 func (w *walk) serveAll(ctx context.Context) []config.ModuleEntry {
 	w.outcomes = map[config.Call]outcome{}
 	for {
@@ -234,9 +240,10 @@ func (l *Locked) parseCall(call config.Call, served []config.ModuleEntry) (modul
 
 // visit handles one remote call while the configuration is read. It links an absolute path in the checkout, and serves a locked module. It
 // adds the call to w.served, w.unlocked or w.failures, unless its copy is only queued. The second result says whether the module can be
-// read now.
+// read now. It also adds each call whose source can be locked to w.calls.
 //
-// Outside the checkout, it leaves Terraform's own download alone.
+// Outside the checkout, it leaves Terraform's own download alone. In a refresh, it silently skips a call whose root targets have different
+// versions. A root target keeps a copy as it is if leftToApply says so. For FollowPlan, visitForPlan does all the work instead.
 func (w *walk) visit(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if w.plan != nil {
 		return w.visitForPlan(ctx, call)
@@ -291,8 +298,13 @@ func (w *walk) serveOnce(ctx context.Context, call config.Call, source module.So
 }
 
 // serve selects the package of a call, and returns the call's present record if its copy can stay. Otherwise it adds the call to the batch,
-// and returns errQueued. With keepsCopies, any copy stays that satisfies the call, even if locked.tfversions cannot be read. For a root
-// target, serveTarget decides.
+// and returns errQueued, or the error of choose or enqueue. In a refresh, a copy whose configuration is current stays without a comparison
+// of its data files. With keepsCopies, any copy stays that satisfies the call, even if locked.tfversions cannot be read. For a root target,
+// serveTarget decides.
+//
+// Even for a copy that stays, serve restores lost executable modes, except where a refresh finds the copy current. It may fetch the package
+// to complete an earlier release's stamp. It may add warnings: that the version is a guess, that the copy is edited, or that a mode cannot
+// be restored.
 func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.ModuleEntry, error) {
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
 	if err != nil && w.keepsCopies && w.locked.Check() != nil && w.dir.satisfies(call, source) {

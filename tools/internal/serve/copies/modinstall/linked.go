@@ -16,7 +16,8 @@ import (
 // and would then download the modules that it calls, so the link is served too.
 
 // linkOf returns the record of a call whose source is an existing absolute path in the checkout, and the target of its link. The target is
-// "" for any other call, and for a release that compares sources as text. linkOf creates nothing.
+// "" for any other call, for a key that cannot be a directory's name, and for a release that compares sources as text. linkOf creates
+// nothing.
 func (d *directory) linkOf(call config.Call) (record config.ModuleEntry, target string) {
 	if d.locked.ComparesText { // that release would replace the link, and download the modules below it
 		return record, ""
@@ -43,7 +44,8 @@ func (d *directory) linkTarget(key string) string {
 }
 
 // link gives a call a symbolic link to target, unless it has that link already. It first removes the call's copy or other link with
-// removeCopy, and returns inuse.ErrApplying if an apply is using it.
+// removeCopy, and returns inuse.ErrApplying if an apply is using it. It also drops the call's stamp in memory, and creates the modules
+// directory.
 func (d *directory) link(key, target string) error {
 	if d.linkTarget(key) == target {
 		return nil
@@ -74,7 +76,8 @@ func (d *directory) unlink(key string) error {
 }
 
 // removeCopy deletes a call's link or copy. If the copy has an edited file, or one that its stamp does not list, removeCopy instead moves
-// the whole copy aside and adds a warning, since the module may have written a key there.
+// the whole copy aside and adds a warning, since the module may have written a key there. The files in .git do not count, and neither do
+// missing files.
 func (d *directory) removeCopy(key string) error {
 	files := inplace.Copy{Dir: d.packageDir(key), IsConfiguration: func(string) bool { return true }}
 	if d.linkTarget(key) != "" {

@@ -14,7 +14,8 @@ import (
 
 // BeginDownloads must be called before an init or get in which Terraform downloads modules itself, and finish afterwards. finish records
 // the fingerprints of each newly downloaded copy in a stamp that vouches for no package. When such a call is locked later, those tell the
-// user's edits from the downloaded files. finish ignores errors.
+// user's edits from the downloaded files. finish waits for this command's turn at the modules directory. It ignores errors, and writes
+// nothing if ctx has ended.
 func (l *Locked) BeginDownloads(ctx context.Context, dataDir string) (finish func()) {
 	before, stats := openDirectory(l, dataDir), map[string]string{}
 	for key := range before.old {

@@ -49,7 +49,8 @@ func (l *Locked) BeginPlan(dataDir string, c *config.Configuration) (finish func
 
 // FollowPlan prepares the copies for `apply FILE`. It replaces a copy only if that may differ from the plan's package, and the locked
 // package is the plan's, as on a runner that has last applied an earlier commit. CheckPlan refuses any other difference. FollowPlan also
-// restores the modes of scripts, and the rewritten files of the plan that were set aside.
+// restores the modes of scripts, and the rewritten files of the plan that were set aside. It fails if a replacement does, and returns
+// inuse.ErrApplying if another apply is using a copy that has to change.
 func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) (result Result, err error) {
 	d := openDirectory(l, c.DataDir)
 	if slices.ContainsFunc(d.keysOf(plan), func(key string) bool { return d.needsPackageOf(plan, key) }) {
@@ -68,7 +69,9 @@ func (l *Locked) FollowPlan(ctx context.Context, c Command, plan planmark.Plan) 
 }
 
 // visitForPlan handles one remote call for FollowPlan. It queues the call if its copy may not have the plan's package, and the locked
-// package is the plan's. In all other cases it returns the installed record, since whatever else is locked does not concern the plan.
+// package is the plan's. In all other cases it returns the installed record, since whatever else is locked does not concern the plan. A
+// queued call cannot be read until the next pass, which returns the outcome of its replacement. Errors of queueing and replacing go to
+// w.failures, and those of selecting the package are ignored.
 func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.ModuleEntry, bool) {
 	if o, isKnown := w.outcomes[call]; isKnown {
 		w.failures = append(w.failures, o.err)
@@ -94,7 +97,7 @@ func (w *walk) visitForPlan(ctx context.Context, call config.Call) (config.Modul
 
 // CheckPlan returns ErrPlanOutdated if a copy has another package than the plan was made with. A missing copy is left to Terraform, which
 // needs none for a module without scripts and data files. If all packages match, it returns the result of checkRewritten, which may be
-// planmark.ErrFilesMissing.
+// planmark.ErrFilesMissing. It considers only the copies in dataDir that the plan uses, and changes none.
 func (l *Locked) CheckPlan(dataDir string, plan planmark.Plan) error {
 	if len(plan.Records) == 0 {
 		return nil
@@ -137,7 +140,8 @@ func (d *directory) keysOf(plan planmark.Plan) []string {
 // "" if Terraform has downloaded it.
 //
 // If both the plan's mark and the package have a content hash, those decide. Otherwise the source and version must be the same. A download
-// without a version never matches a marked plan, because the same ref may have any commit.
+// without a version never matches a marked plan, because the same ref may have any commit. A subdirectory does not matter, and two sources
+// that cannot be parsed count as the same.
 func (d *directory) isPlanned(plan planmark.Plan, key string, found config.ModuleEntry, content string) bool {
 	planned, marked := plan.Records[key], plan.Modules[key].Content
 	switch {
@@ -170,8 +174,8 @@ func (d *directory) needsPackageOf(plan planmark.Plan, key string) bool {
 }
 
 // putBack restores the data files that the plan has rewritten, such as a zip file that it has packed again, if a replacement has set them
-// aside since, as after a visit to another branch. It does so only in copies that have the plan's package, and returns inuse.ErrApplying
-// during an apply.
+// aside since, as after a visit to another branch. It does so only in copies that have the package of the plan's mark. If there is a file
+// to restore during an apply, it returns inuse.ErrApplying instead.
 func (d *directory) putBack(plan planmark.Plan) error {
 	for _, key := range d.keysOf(plan) {
 		marked, files := plan.Modules[key], d.copyOf(key)
@@ -191,8 +195,8 @@ func (d *directory) putBack(plan planmark.Plan) error {
 }
 
 // checkRewritten returns planmark.ErrFilesMissing if the apply may read a data file that differs from the one that the plan has rewritten.
-// An unmarked plan does not name such files, so there it looks for files that a replacement has restored since the plan was saved. Call it
-// after putBack.
+// An unmarked plan does not name such files, so there it looks for files that a replacement has restored since the plan was saved. It skips
+// a copy that has another package than the mark, and an encrypted plan always passes. Call it after putBack.
 func (d *directory) checkRewritten(plan planmark.Plan) error {
 	var missing []error
 	for _, key := range d.keysOf(plan) {

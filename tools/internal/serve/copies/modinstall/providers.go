@@ -22,7 +22,8 @@ type ProviderNeed struct {
 
 // Provider returns the factors that the locked versions contribute to selecting a provider's version: Locked, Matching, Listed, HasBlock
 // and LacksBlock. The caller adds the mirrored and the present versions. If the directory has no locked version, that of its
-// -test-directory is used. An invalid locked.tfversions gives no version and no error; see Check.
+// -test-directory is used. An invalid locked.tfversions gives no version and no error; see Check. Only allowed versions are included. A
+// hand-written entry counts as locked only for a provider that the configuration requires, in a directory of the checkout.
 func (l *Locked) Provider(n ProviderNeed) selection.Factors {
 	r := n.Requirement
 	factors := selection.Factors{Required: r}
@@ -99,7 +100,8 @@ func (l *Locked) byHand(r pin.Requirement, entries, listed []pin.Entry) string {
 
 // ofRoots returns the distinct, allowed versions of a provider that the directory's root targets use, or that the directory itself uses if
 // it has no such target. For each, the block in the record of dir comes first, then the target's own list, and then byHand. With a
-// providers.json of the former format, the list comes first. hasBlock says that some version is from locked.tfversions.
+// providers.json of the former format, the list comes first. hasBlock says that some version is from locked.tfversions. The versions are
+// sorted as text. An invalid record counts as one without blocks.
 func (l *Locked) ofRoots(n ProviderNeed, dir, byHand string) (versions []string, hasBlock bool) {
 	need := former.Need{Requirement: n.Requirement, WithUnit: true}
 	for _, module := range n.Modules {
@@ -122,7 +124,7 @@ func (l *Locked) ofRoots(n ProviderNeed, dir, byHand string) (versions []string,
 
 // providerIn returns the block of record that has an allowed version of a provider for the root target label, or for the directory if label
 // is "". In a unit's copy, it returns the unit's block instead. It also falls back on that block, because a unit without a source may run
-// in its own directory, like the module there.
+// in its own directory, like the module there. The result is empty if there is no such block.
 func (l *Locked) providerIn(record *tfversions.Record, label string, r pin.Requirement) tfversions.Blocks {
 	own := record.OfTarget(tfversions.TargetName(l.dir, label), r.Source).Find(r.Source, "", r.Allows)
 	if len(own) > 0 && l.place.Unit == "" {

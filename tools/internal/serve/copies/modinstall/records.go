@@ -19,7 +19,9 @@ func (d *directory) recordsFile() string {
 }
 
 // save writes the stamps, and adds the records of the followed calls to modules.json, which it writes only if that changes it. Like
-// Terraform, it keeps the records of other calls, unless a module above them has another source or version now.
+// Terraform, it keeps the records of other calls, unless a module above them has another source or version now. If modules.json stays as it
+// is, a failure to write the stamps is no error, so that a read-only directory keeps working. The records below an adopted copy always
+// stay.
 func (d *directory) save(followed []config.ModuleEntry) error {
 	all := maps.Clone(d.old)
 	for _, r := range d.asToolRecords(followed) {
@@ -69,8 +71,9 @@ const (
 	ResolvedForm                   // with the links in its path resolved
 )
 
-// SourceFormOf returns the SourceForm of a release. An unknown version is empty. Only four releases of OpenTofu are known to resolve
-// links, and a later 1.12 may or may not.
+// SourceFormOf returns the SourceForm of a release. An unknown version is empty. Only four releases of OpenTofu are known to resolve links,
+// and a later 1.12 may or may not. The result is UnknownForm for 1.12.17 and later patches, and for an unknown version of OpenTofu.
+// Terraform always has WrittenForm.
 func SourceFormOf(tool provider.Tool, version string) SourceForm {
 	isIn := func(constraint string) bool {
 		return pin.Requirement{Kind: pin.Provider, Constraint: constraint}.Allows(version)
@@ -89,8 +92,9 @@ func SourceFormOf(tool provider.Tool, version string) SourceForm {
 // localSource returns the Source that modules.json must have for the local call r, in the module at parent. That is r.Source, except under
 // OpenTofu if the call is inside an installed module and r.Dir is absolute, as behind an absolute TF_DATA_DIR.
 //
-// There, a release with ResolvedForm expects the relative path from parent to r.Dir. With any other Source, plan fails, and init
-// downloads the modules below the call. With UnknownForm, a resolved Source that OpenTofu has recorded stays.
+// There, a release with ResolvedForm expects the relative path from parent to r.Dir. With any other Source, plan fails, and init downloads
+// the modules below the call. With that form or UnknownForm, a resolved Source that modules.json already has for the same Dir stays.
+// Otherwise UnknownForm gives r.Source, as WrittenForm always does.
 func (d *directory) localSource(parent string, r config.ModuleEntry) string {
 	isInInstalled := filepath.IsAbs(parent) == filepath.IsAbs(d.spelled) && fsutil.IsWithin(d.spelled, parent)
 	if d.locked.tool != provider.OpenTofu || d.locked.SourceForm == WrittenForm || !filepath.IsAbs(r.Dir) || !isInInstalled {

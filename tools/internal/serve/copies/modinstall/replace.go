@@ -51,9 +51,10 @@ type outcome struct {
 	err    error
 }
 
-// enqueue verifies and unpacks the package of a call, and adds the call to a batch. It changes no copy, but removes a link that the call
-// has, and notes a trial or an adoption. It returns inuse.ErrApplying if an apply is using the copy, unless the replacement would only
-// restore missing files.
+// enqueue fetches, verifies and unpacks the package of a call, as unpackOnce does, and adds the call to a batch. It changes no copy, but
+// removes a link that the call has, notes a trial or an adoption, and sets the call's stamp in memory to that of withDownload. It fails if
+// the package lacks subdir. It returns inuse.ErrApplying if an apply is using the copy, unless the replacement would only restore missing
+// files.
 func (d *directory) enqueue(
 	ctx context.Context, b *batch, call config.Call, record config.ModuleEntry, pkg *stage.RemoteModule, subdir string,
 ) error {
@@ -134,7 +135,8 @@ func (d *directory) replaceAll(b batch) map[config.Call]outcome {
 }
 
 // unrecord removes the calls of a batch from modules.json, and writes an interim stamp for each of their existing copies. It must precede
-// any change of those copies, so that after a kill neither Terraform nor the wrapper takes one for a whole package.
+// any change of those copies, so that after a kill neither Terraform nor the wrapper takes one for a whole package. It updates d.old and
+// d.stamps too, and writes modules.json only if that has one of the calls, and the stamps only if one of the copies exists.
 func (d *directory) unrecord(b batch) error {
 	records := maps.Clone(d.old)
 	for _, r := range b.replacements {
@@ -161,7 +163,7 @@ func (d *directory) unrecord(b batch) error {
 
 // interimStamp returns the stamp that a copy has while it is being replaced. It vouches for no package, and lists the files of both the old
 // package and fresh, since the command after a kill may want either, or a third. Where the two differ, Files has the old content, and Next
-// the new.
+// the new. If a killed command has already put its own new content into a file, Files has that content as the old one.
 func (d *directory) interimStamp(key string, fresh inplace.Files) moduleStamp {
 	found := d.stamps[key]
 	s := moduleStamp{Files: maps.Clone(fresh), Next: inplace.Files{}}
@@ -178,6 +180,9 @@ func (d *directory) interimStamp(key string, fresh inplace.Files) moduleStamp {
 // replace moves the package fresh into a call's copy, and updates the stamp in memory. The files that the module has written stay, and
 // edited files are set aside with a warning. It adds a line to d.changes if the copy had another package, and otherwise the package's name
 // to d.installed.
+//
+// For a root target, it keeps the edited data files that exceptionsOf names, and deletes the omitted files. If it keeps edited files in a
+// copy that no stamp has vouched for, the new stamp vouches for no package either, and neither list gets a line.
 func (d *directory) replace(r replacement, fresh inplace.Package) error {
 	key := r.record.Key
 	files, old := d.copyOf(key), maps.Clone(d.stamps[key].Files)
@@ -251,7 +256,7 @@ func (d *directory) unpackOnce(b *batch, pkg *stage.RemoteModule) (inplace.Packa
 }
 
 // unpack fetches a package if necessary, verifies it, and unpacks it into a new scratch directory beside the copies. It creates the modules
-// directory, and takes this command's turn there.
+// directory, and waits for this command's turn there. The scratch directory stays until removeScratch, even after an error.
 func (d *directory) unpack(pkg stage.RemoteModule) (fresh inplace.Package, err error) {
 	if d.locked.Fetch != nil {
 		if pkg, err = d.locked.Fetch(pkg); err != nil {
@@ -273,7 +278,8 @@ func (d *directory) unpack(pkg stage.RemoteModule) (fresh inplace.Package, err e
 	return inplace.Unpacked(dir), nil
 }
 
-// removeScratch deletes all scratch directories beside the copies, including those that a killed command has left. It ignores errors.
+// removeScratch deletes all scratch directories beside the copies, including those that a killed command has left. It first waits for this
+// command's turn at the modules directory, because another command may be using its own. It ignores errors.
 func (d *directory) removeScratch() {
 	d.takeTurn()
 	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")

@@ -19,7 +19,7 @@ type asideFile struct {
 
 // withSetAside returns the list of data files that were set aside, for a copy's new stamp: those of the previous stamp, and those that this
 // replacement has moved, with the present time. A new entry replaces an older one of the same package and name. Configuration files are not
-// listed.
+// listed. A new entry belongs to the previous package, or to the current one if the previous source is unknown.
 func (d *directory) withSetAside(previous, current moduleStamp, result inplace.Result) []asideFile {
 	if len(result.SetAside) == 0 {
 		return previous.SetAside
@@ -38,7 +38,8 @@ func (d *directory) withSetAside(previous, current moduleStamp, result inplace.R
 }
 
 // restoredSince returns the data files that were set aside after since, and in whose place the copy now has its package's different
-// content. A plan that was saved before may have needed the files that were set aside.
+// content, each with that content's hash. It counts only the files that were set aside while the copy had its present source and version. A
+// plan that was saved before since may have needed those files.
 func (d *directory) restoredSince(since time.Time, key string) inplace.Files {
 	s, restored := d.stamps[key], inplace.Files{}
 	pkg := d.packageIn(s)

@@ -51,7 +51,7 @@ func (d *directory) readStamps() {
 }
 
 // writeStamps saves d.stamps, unless the file already has them. A stamp with the same files as an earlier one refers to it, instead of
-// repeating them. The times go to timesDir.
+// repeating them. The times go to timesDir, even if the file stays as it is, and a failure there is ignored.
 func (d *directory) writeStamps() error {
 	stamps, stored := d.writeTimes(), map[string]storedStamp{}
 	firstWith := map[string]string{} // keys, by content

@@ -59,7 +59,8 @@ type Installation struct {
 
 // InstallForTarget reads the configuration of a root target, and installs the remote modules that it calls. Unlike Install, it fails for
 // any call that is not locked. For a plan, it also checks the trials of other refs. For a saved plan, it restores and checks the rewritten
-// files.
+// files. It waits for other commands at the modules directory. It returns ErrMustChange and ErrPlanOutdated as serveTarget does. The caller
+// must call AcceptWrites on the result after the run.
 func (l *Locked) InstallForTarget(ctx context.Context, run TargetRun) (Installation, error) {
 	i := Installation{locked: l, omits: run.Omits, verified: map[string]string{}}
 	var errRead, errWalk error
@@ -118,7 +119,8 @@ func (w *walk) leftToApply(call config.Call) (_ config.ModuleEntry, isLeft bool)
 
 // serveTarget returns the record of a call if its copy is served from pkg and intact. Otherwise it queues a replacement and returns
 // errQueued, or returns ErrMustChange if the run may not change copies. It returns ErrPlanOutdated if pkg is not the package of the saved
-// plan. Unless the run plans, the replacement keeps the edited data files of a copy of the same package.
+// plan. Unless the run plans, the replacement keeps the edited data files of a copy of the same package. For a copy without a stamp, it
+// takes the list of files from the run's Earlier, if that has the call.
 func (w *walk) serveTarget(
 	ctx context.Context, call config.Call, source module.Source, pkg *stage.RemoteModule,
 ) (config.ModuleEntry, error) {
@@ -167,7 +169,7 @@ func (d *directory) exceptionsOf(r replacement, fresh inplace.Files) (kept, omit
 
 // isIntact reports whether a served copy still has its package, for a root target. It hashes the configuration and the links. The data
 // files may be large, so they only have to exist, unless they are omitted. For a plan, they must also have the sizes and times of the
-// stamp.
+// stamp. A configuration file that the package lacks also makes it false.
 func (d *directory) isIntact(key string, run *TargetRun) bool {
 	s, dir := d.stamps[key], d.packageDir(key)
 	hashed := maps.Clone(s.Files)
@@ -200,7 +202,7 @@ func (d *directory) dataStatOf(key string, files inplace.Files, omits func(dir, 
 
 // AcceptWrites must be called when the run has ended. It stores the present sizes and times of the data files in the stamps of the copies
 // that the run had verified, unless their package has changed meanwhile. So what the run has written over those files is no edit, as with
-// plain Terraform.
+// plain Terraform. It waits for this command's turn at the modules directory, unless no copy was verified.
 func (i Installation) AcceptWrites(ctx context.Context) error {
 	if len(i.verified) == 0 {
 		return nil

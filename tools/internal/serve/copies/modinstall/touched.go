@@ -63,7 +63,8 @@ func (d *directory) statOfPackage(record config.ModuleEntry, files inplace.Files
 
 // loadsLockedFiles reports whether the module of a call, and the local modules that it calls, have exactly the configuration files of their
 // package, with the same content. Hashing those files costs far less than parsing them, and notices an edit that restores the modification
-// time.
+// time. It takes the modules' directories from modules.json. So if that lacks the call, or has a directory outside its copy, there is
+// nothing to compare, and the result is true.
 func (d *directory) loadsLockedFiles(key string) bool {
 	top, files := fsutil.RealPath(d.packageDir(key)), d.stamps[key].Files
 	loaded, parents := inplace.Files{}, map[string]bool{}

@@ -46,8 +46,9 @@ func (w *Watch) isLeft(key string) bool {
 }
 
 // check compares a call's copy or link with what is locked, and notes the result. The directory is outdated if they differ, or if selecting
-// the package gives an error or a warning. A call that is not locked, or whose root targets disagree, is left to Terraform instead. check
-// also notes each unlocked call, and each copy that Terraform has downloaded, for Verify.
+// the package gives an error or a warning. A call that is not locked or cannot be, or whose root targets disagree, is left to Terraform
+// instead. For Verify, check also notes each call that could be locked but is not, each copy that Terraform has downloaded, and the error
+// of an undecided version. For Calls, it notes each call whose source can be locked.
 func (w *Watch) check(call config.Call) {
 	if record, target := w.dir.linkOf(call); target != "" {
 		w.isOutdated = w.isOutdated || w.dir.old[call.Key] != record || w.dir.linkTarget(call.Key) != target
@@ -82,7 +83,8 @@ func (w *Watch) check(call config.Call) {
 }
 
 // IsOutdated reports whether the directory needs Refresh: check has found a difference, or modules.json lacks one of records with its
-// present source, as for a new local call. records are those of the configuration that was read.
+// present source, as for a new local call. records are those of the configuration that was read. The calls below one that is left to
+// Terraform are ignored. For a release that compares sources as text, records are ignored altogether.
 func (w *Watch) IsOutdated(records []config.ModuleEntry) bool {
 	if w.locked.ComparesText { // such a release records local calls as written, and asks for init if one is new
 		return w.isOutdated
@@ -95,8 +97,8 @@ func (w *Watch) IsOutdated(records []config.ModuleEntry) bool {
 func (w *Watch) Calls() []records.Call { return w.calls }
 
 // Verify returns a warning about the unverified modules that a command would run: those that are not locked, or that Terraform has
-// downloaded. Under --locked, it returns ErrUnverified instead, and also fails for a call whose version is undecided. It ignores the calls
-// of tests unless the command is `test`. For a saved plan, it considers only downloaded copies.
+// downloaded. Under --locked, it returns ErrUnverified instead, or records.ErrUnrecorded if any call's version is undecided. It ignores the
+// calls of tests unless the command is `test`. For a saved plan, it considers only downloaded copies.
 func (w *Watch) Verify(c Command) (Result, error) {
 	var calls []unlockedCall
 	for _, key := range slices.Sorted(maps.Keys(w.unverified)) {

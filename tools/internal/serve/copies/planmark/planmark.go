@@ -69,7 +69,8 @@ type Plan struct {
 }
 
 // Read returns the mark of a plan file, and the records of its remote modules. For an encrypted plan, it derives the records from the mark.
-// It returns the zero value for a file that is missing or is no plan. It reads neither the changes nor the states.
+// It returns the zero value for a file that is missing or is no plan. It reads neither the changes nor the states. A call with an absolute
+// path, which is installed as a link, counts as local.
 func Read(file string) Plan {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -99,7 +100,8 @@ func Read(file string) Plan {
 
 // CheckRewritten returns ErrFilesMissing if the apply may read a file in wrong. These are the files in the copy dir that differ from the
 // rewritten ones with which the plan was made. The apply may read them if the plan changes a resource in the call key, or a change names
-// one of the files. An empty key means every resource.
+// one of the files. An empty key means every resource. It also returns that error if wrong has files, and the plan's changes cannot be
+// read.
 //
 // A module may pack its committed zip file again in each plan, and the apply of an unrelated change does not need the result. An encrypted
 // plan hides its changes, so it always passes, as with plain Terraform.

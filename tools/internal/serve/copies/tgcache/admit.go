@@ -19,8 +19,10 @@ func notInLastResult() error {
 	return fmt.Errorf("%w.\nResolve any merge conflicts in your own files, then run: %s", ErrNotInLastResult, hub.LockCommand())
 }
 
-// admit returns why Terragrunt must not start, before any copy changes. Under --locked, it refuses --source, and generated units that
-// differ from their locked templates. It then joins the errors of admitUnit for all units. Its first result is the value for Cache.stored.
+// admit returns why Terragrunt must not start, before any copy changes. Under --locked, for a command that loads modules, it refuses a
+// remote --source, and generated units that are certain to run and differ from their locked templates. Except in an outdated shell, it may
+// fetch and unpack templates for that, and for units with a stored source. It then joins the errors of admitUnit for all units. Its first
+// result is the value for Cache.stored.
 func (c Cache) admit(command Command, units map[string]terragrunt.Unit) (_ map[string]storedSources, err error) {
 	isStrict := c.OnlyLocked && command.Use.RunsModules()
 	if isStrict && mayBeRemote(terragrunt.Unit{Source: terragrunt.Value{Text: command.Source}}) {
@@ -50,7 +52,9 @@ func (c Cache) admit(command Command, units map[string]terragrunt.Unit) (_ map[s
 
 // admitUnit returns why one unit keeps Terragrunt from starting. The reasons are a download that NeedsMirror forbids, a locked commit that
 // cannot be served, a source that is not locked under --locked, and a saved plan that was made with another source. A command that loads no
-// modules can fail only for the first reason. If it is uncertain whether the unit runs, as under --all, most of these are left to Check.
+// modules can fail only for the first reason. If it is uncertain whether the unit runs, as under --all, most of these are left to Check. In
+// an outdated shell, admitStale decides after the first reason. The unit in which `apply FILE` runs passes even if its locked commit cannot
+// be served.
 func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) error {
 	if command.NeedsMirror && c.downloadsLackingSource(command, dir, unit) {
 		return notInLastResult()
@@ -102,7 +106,8 @@ func (c Cache) downloadsLackingSource(command Command, dir string, unit terragru
 
 // admitStale is admitUnit in a shell whose mirror is outdated, and which therefore can fill no copy. It returns an error if Terragrunt
 // would download the source of a unit that runs, and either --locked is set or the copy has a locked package, which a saved plan may need.
-// The error is ErrStateAtRisk if the copy has a local state, and otherwise c.Stale.
+// The error is ErrStateAtRisk if the copy has a local state, and otherwise c.Stale. Under --source, or if the copy's place is unknown, it
+// returns nil.
 func (c Cache) admitStale(command Command, dir string, unit terragrunt.Unit, s source) error {
 	wanted, isKnown := c.wantedCopy(command, dir, unit, s)
 	if !isKnown || command.Source != "" || !command.Runs(dir) || wanted.hasVersion() {

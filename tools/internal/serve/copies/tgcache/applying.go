@@ -22,7 +22,7 @@ func copyAt(top string) unitCopy {
 }
 
 // checkDownload returns inuse.ErrApplying if an apply is running in the copy, and the copy would have to change: it has another version of
-// the source, or the command forces a download. It returns nil under --source.
+// the source, or the command forces a download. It returns nil under --source. It never waits for the apply.
 func (c unitCopy) checkDownload(command Command) error {
 	if command.Source != "" || c.hasVersion() && !command.Downloads { // --source usually has a copy of its own
 		return nil

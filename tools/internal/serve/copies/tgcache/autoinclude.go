@@ -19,7 +19,8 @@ func (c Command) MergesAutoinclude(ctx context.Context, terragrunt string, envir
 }
 
 // renderAutoinclude runs `terragrunt render` on an empty temporary unit with a terragrunt.autoinclude.hcl, and reports whether the output
-// has that file's input. It passes on only the variables of Terragrunt that select experiments, Terraform or the release.
+// has that file's input. It passes on only the variables of Terragrunt that select experiments, Terraform or the release. The result
+// reflects the output even if the command fails.
 func (c Command) renderAutoinclude(ctx context.Context, terragrunt string, environ process.Env) (isMerged bool, err error) {
 	dir, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {

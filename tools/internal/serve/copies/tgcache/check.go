@@ -24,9 +24,10 @@ var ErrRefilled = errors.New("the unit's copy differed from the locked source, a
 // Check returns nil if Terraform may run in the copy at top, which Terragrunt has prepared for the unit in dir. dir is empty if the unit is
 // unknown, and use is that of the user's command.
 //
-// Check first ends any hold of the former copy. If the copy differs from the locked source, it refills it, and may return ErrRefilled. It
-// returns ErrNotLocked for a source that is not locked, which fails the command only under --locked. If that source is going to run, Check
-// notes it as a trial.
+// Check first ends any hold of the former copy, which may restore a deleted state. If the copy differs from the locked source, it refills
+// it, and may return ErrRefilled. It returns ErrNotLocked for a source that is not locked, which fails the command only under --locked. If
+// that source is going to run, Check notes it as a trial. It returns ErrPlanOutdated for a saved plan of another source. checkUsed and
+// check say which copies pass without a comparison.
 func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error {
 	used := copyAt(top)
 	used.cache = c
@@ -41,8 +42,9 @@ func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error 
 }
 
 // checkUsed is Check without the hold and the trial. It accepts a copy of the checkout's own files. In an outdated shell, or without a
-// unit, it only returns ErrNotLocked for a download that no stamp or unit explains. Otherwise it checks the unit's generated directory
-// against its template, and then calls check.
+// unit, it only returns ErrNotLocked for a download that no stamp or unit explains, and in such a shell only for a command that loads
+// modules. Otherwise it checks the unit's generated directory against its template, and then calls check. It calls check even if the
+// template is not locked, and the error of check comes first, unless that only says that a stored source is unknown.
 func (c Cache) checkUsed(ctx context.Context, dir string, used unitCopy, use tfcli.Use) error {
 	top := used.top
 	var unit terragrunt.Unit
@@ -75,8 +77,13 @@ func (c Cache) checkUsed(ctx context.Context, dir string, used unitCopy, use tfc
 }
 
 // check compares the copy at top with the unit's locked source, unless the source is local. It returns ErrNotLocked if Terragrunt has used
-// another source than the unit specifies. For a passive command, it checks no more. Otherwise it checks the saved plan that is applied,
-// verifies the files unless the stamp is current, and restores the files that the plan has rewritten.
+// another source than the unit specifies. It returns the error of sourceOf if the source is not locked. For a passive command, it checks no
+// more. Otherwise it checks the saved plan that is applied, verifies the files unless the stamp is current, which may refill the copy, and
+// restores the files that the plan has rewritten. For `plan -out` with a stored source, it also records that saved plans may be applied in
+// this copy.
+//
+// If the locked commit cannot be served, a copy for which its stamp still vouches passes unverified, unless the command uses the
+// configuration. Without that exception, the error is errNoCommit for a command that loads modules, and ErrNotLocked for any other command.
 func (c Cache) check(ctx context.Context, unit terragrunt.Unit, dir, top string, use tfcli.Use) error {
 	if _, _, isRemote := unit.RemoteSource(); !isRemote && !isDownload(top) {
 		return nil
@@ -123,7 +130,8 @@ func isDownload(top string) bool {
 }
 
 // verify compares a copy that no stamp vouches for, such as Terragrunt's own download, with the locked package in fresh. If nothing
-// differs, it stamps the copy. Otherwise it refills the copy, and returns the result of judgeRefill.
+// differs, it stamps the copy. Otherwise it refills the copy, and returns the result of judgeRefill. Data files that a plan may have packed
+// are no difference. If only configuration from an init-from-module hook differs, it stamps the copy too, but returns ErrNotLocked.
 //
 // It leaves the copy alone and returns an error if a refill could undo the work of an init-from-module hook, or edits on which a saved plan
 // may depend.

@@ -76,7 +76,8 @@ var (
 
 // ParseCommand reads Terragrunt's arguments, and its TG_* and TERRAGRUNT_* variables, for a command that is started in dir. usesSources is
 // false if the command needs no unit's source, such as help, find or `stack generate`, and if --config names a file that is not a unit
-// file. The fields that describe the copies are then not set.
+// file. The fields that describe the copies are then not set. It also reads the files of filters in the working directory. It never fails,
+// and leaves invalid arguments to Terragrunt.
 func ParseCommand(args []string, dir string, getenv func(string) string) (c Command, usesSources bool) {
 	split := splitArguments(args)
 	line, _ := tfcli.Parse(split.ofTool, getenv) // the tool reports an invalid TF_CLI_ARGS
@@ -201,7 +202,8 @@ type arguments struct {
 func (a arguments) has(command string) bool { return slices.Contains(a.commands, command) }
 
 // splitArguments sorts Terragrunt's arguments into its own commands, its flags, and the arguments for Terraform. It cannot tell
-// Terragrunt's flags without a value from Terraform's, so those count as both. Everything after -- is for Terraform.
+// Terragrunt's flags without a value from Terraform's, so those count as both. Everything after -- is for Terraform. It also collects the
+// flags that our own `stack generate` needs, as they were written.
 func splitArguments(args []string) arguments {
 	a := arguments{flags: map[string]string{}, values: map[string][]string{}}
 	hasToolCommand := false

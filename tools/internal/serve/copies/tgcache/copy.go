@@ -135,7 +135,9 @@ func (c unitCopy) isVouchedBy(s unitStamp) bool {
 
 // fits reports whether a copy with the stamp s needs no refill: the stamp has the locked package and the wanted form, the version file is
 // the unit's, and Terragrunt itself will follow all changes of the unit's own files. Terragrunt does not restore a file of the package that
-// the unit has stopped replacing, or delete one that is no longer generated.
+// the unit has stopped replacing, or delete one that is no longer generated. So it is false if the unit no longer has a file that had
+// replaced one of the package, or that Terraform would still load. Without Terragrunt's manifest, it is false if the unit has lost any
+// file.
 func (c unitCopy) fits(s unitStamp) bool {
 	if !s.isOf(c.source.pkg.Package) || s.Source != c.source.String() || cmp.Or(s.Form, plain) != cmp.Or(c.form, plain) {
 		return false
@@ -160,8 +162,10 @@ func (c unitCopy) isCopied(name string) bool {
 }
 
 // unlessCurrent calls mend unless the copy is current. mend gets the last stamp, and the locked package unpacked in the copy's form, and
-// runs while other commands are kept out. Before it, unlessCurrent ends any trial of another ref. For a current copy, it only restores the
-// modes of scripts, and adds the unit's new files to the stamp.
+// runs while other commands are kept out. unlessCurrent waits for those commands, and fails if it cannot lock the directory above the copy,
+// which it creates. Before mend, it fetches the package if necessary, ends any trial of another ref, which may ask the server, and reads
+// what Terragrunt has downloaded. The unpacked package is deleted afterwards. For a current copy, it only restores the modes of scripts,
+// and adds the unit's new files to the stamp.
 func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old unitStamp, fresh string) error) error {
 	if s := c.readStamp(); c.isCurrent(s) && s.Form == c.form && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
 		c.log("the copy is current", "source", c.source)
@@ -202,7 +206,9 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old u
 
 // refill replaces the package in the copy with the one in fresh, and stamps the copy. States and the unit's own files stay, and edited
 // files are set aside with a note. It returns inuse.ErrApplying if an apply is running, unless only missing files would be restored. The
-// version file is never missing meanwhile, since a download can delete a local state.
+// version file is never missing meanwhile, since a download can delete a local state. refill also prints a note if the locked source has
+// changed, and asks Terragrunt for a new init. For a stored source, it may record that unmarked plans are refused. After a failure midway,
+// the stamp vouches for no package.
 func (c unitCopy) refill(old unitStamp, fresh string) error {
 	c.log("filling the copy", "had", old.Source, "gets", c.source, "form", c.form)
 	files, pkg := c.rules(fresh, old.Own), inplace.Unpacked(fresh)
@@ -243,7 +249,7 @@ func (c unitCopy) withCure(err error) error {
 
 // prepare takes the steps before a refill that must hold even if the refill is killed. It voids the stamp, and asks Terragrunt for a new
 // init. Unless Terragrunt has already prepared the copy for this command, it also deletes the manifests, and the files that they list and
-// the unit no longer has.
+// the unit no longer has. States always stay. It asks for no init if the unit's working directory does not exist yet.
 func (c unitCopy) prepare(old unitStamp) error {
 	old.Content = ""
 	if err := fsutil.SavePublicJSON(c.stampFile(), old); err != nil {
@@ -265,8 +271,9 @@ func (c unitCopy) prepare(old unitStamp) error {
 }
 
 // vouchFor tells Terragrunt and later commands that the copy has the locked package pkg. It turns the package's hard links into independent
-// files, writes the version file with a time in the past, and saves a stamp with that time. If a hook may have added configuration, the
-// stamp gets no time, so that it never counts as current. formerOwn are the unit's files from the last stamp.
+// files, restores the modes of its scripts, writes the version file with a time in the past, and saves a stamp with that time. If a hook
+// may have added configuration, the stamp gets no time, so that it never counts as current. formerOwn are the unit's files from the last
+// stamp.
 func (c unitCopy) vouchFor(pkg inplace.Package, formerOwn []string) error {
 	if err := (inplace.Copy{Dir: c.top, IsOwn: c.isState}).Detach(pkg.Files); err != nil { // Terragrunt's download links them from its store
 		return err

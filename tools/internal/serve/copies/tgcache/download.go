@@ -19,7 +19,7 @@ import (
 
 // readDownload returns the files of the commit that Terragrunt has downloaded into the copy, and whether each is unchanged. It asks the
 // clone, and compares with Terragrunt's store. It returns nil if the source is not from Git, the copy has no .git, or neither knows the
-// files.
+// files. It runs Git, and may ask the server for the branch's latest commit.
 func (c unitCopy) readDownload(ctx context.Context) inplace.Clone {
 	if !c.isFromGit() || !fsutil.Exists(c.path(".git")) {
 		return nil
@@ -39,7 +39,8 @@ func (c unitCopy) readDownload(ctx context.Context) inplace.Clone {
 
 // matchListings compares the copy with the listings of the commits in Terragrunt's store, and returns nil if none resembles it. A file is
 // unchanged if any commit has it with that content, because a second download removes nothing. It is edited or deleted if it differs from
-// the commit that has the most equal names and contents.
+// the commit that has the most equal names and contents. If several commits match equally well, downloadedNames decides, and may ask the
+// server. States are not compared.
 func (c unitCopy) matchListings(ctx context.Context) inplace.Clone {
 	cache, err := os.UserCacheDir()
 	trees := filepath.Join(cache, "terragrunt", "cas", "store", "trees")
@@ -87,7 +88,8 @@ func (c unitCopy) matchListings(ctx context.Context) inplace.Clone {
 
 // downloadedNames returns the names of the files that Terragrunt has downloaded, given the commits that match the copy equally well. That
 // is every name in any of them. If only some commits have a file, then either a hook or the branch has deleted it. downloadedNames then
-// asks the server for the branch's latest commit, and returns only the names of that commit if it is among them.
+// asks the server for the branch's latest commit, and returns only the names of that commit if it is among them. It asks only if the copy
+// has the unit's version.
 func (c unitCopy) downloadedNames(ctx context.Context, commits map[string][]string) []string {
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(commits))...))))
 	lacksAny := func(names []string) bool { return len(names) < len(all) }

@@ -32,6 +32,9 @@ var ErrStateAtRisk = errors.New("downloading the changed source could delete a l
 // Fill gives the units of a command, and their dependencies, their locked sources, in parallel, before Terragrunt starts. If admit refuses
 // the command, it changes no copy. It does not warn of a source that is not locked, since a filter may leave its unit out. Check reports
 // that unit if it runs.
+//
+// It may fetch packages, and waits for other commands at each copy. The first error of a unit cancels the others, and the copies that are
+// filled by then stay so.
 func (c Cache) Fill(ctx context.Context, command Command) (err error) {
 	units := c.unitsOf(command, func(u terragrunt.Unit) []terragrunt.Value { return u.Dependencies })
 	if c.stored, err = c.admit(command, units); err != nil {
@@ -52,7 +55,7 @@ func (c Cache) Fill(ctx context.Context, command Command) (err error) {
 }
 
 // dueSources returns the packages of the copies that Fill is going to fill for the first time, or after an upgrade, so that they can be
-// fetched together. It omits the copies that are left to Terragrunt.
+// fetched together. It omits the copies that a hook or isLeftAlone leaves to Terragrunt. A package is listed once for each of its copies.
 func (c Cache) dueSources(command Command, units map[string]terragrunt.Unit) (due []stage.RemoteModule) {
 	for _, dir := range slices.Sorted(maps.Keys(units)) {
 		s, unlocked := c.sourceOf(units[dir])
@@ -81,10 +84,14 @@ func (c Cache) wantedCopy(command Command, dir string, unit terragrunt.Unit, s s
 
 // fillUnit fills the copy of one unit, unless it is current. unlocked says why its source is not locked, if it is not. The copy is left to
 // Terragrunt if the command forces a download, if the unit may have an init-from-module hook, or if isLeftAlone says so. If the mirror
-// cannot serve the source, leaveUnfilled decides.
+// cannot serve the source, or a filtered command would apply an outdated plan, leaveUnfilled decides.
 //
 // A failure to fill is an error for the unit that the user runs alone. Under --all it is a warning, and so it is for a dependency without
-// --locked.
+// --locked. After such a warning, leaveUnfilled decides too.
+//
+// Even for a copy that is left to Terragrunt, fillUnit first settles any held copy, which may restore a state, and calls notePlans. Before
+// that, it returns the inuse.ErrApplying of checkDownload, even under --all. A running apply is no failure if the command does not need
+// that unit's source.
 func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit, wanted unitCopy, unlocked error) error {
 	isUsersInit := command.Name == "init" && command.mayRun(dir)
 	if err := wanted.checkDownload(command); err != nil {
@@ -138,7 +145,8 @@ func (c unitCopy) isLeftAlone(command Command, dir string, unit terragrunt.Unit)
 }
 
 // replacesSource reports whether Terragrunt will use another source for a unit than the one that we read. That happens with --config, with
-// --source-map, and with a release that ignores the source in terragrunt.autoinclude.hcl.
+// --source-map, and with a release that ignores the source in terragrunt.autoinclude.hcl. It may start Terragrunt to learn which release
+// that is. --config matters only for the unit in the working directory.
 func (c Cache) replacesSource(command Command, dir string, unit terragrunt.Unit) bool {
 	if unit.IsSourceAutoincluded && c.MergesAutoinclude != nil && !c.MergesAutoinclude() {
 		return true
@@ -172,9 +180,9 @@ func (c unitCopy) leaveUnfilled(cause error) error {
 	return nil
 }
 
-// fill is the function with which Fill mends a copy. It first holds the former copy if that has a state. If the copy has only lost its
-// times, as the artifact of a CI job does, fill just stamps it again, so that no init is needed. Otherwise it refills the copy, unless that
-// would undo edits on which the applied plan may depend.
+// fill is the function with which Fill mends a copy. It first holds the former copy if that has a state and another version. If the copy
+// has only lost its times, as the artifact of a CI job does, fill just stamps it again, so that no init is needed. Otherwise it refills the
+// copy, unless that would undo edits on which the applied plan may depend. For such edits, it returns ErrPlanOutdated.
 func (c unitCopy) fill(old unitStamp, fresh string) error {
 	if err := c.hold(); err != nil {
 		return err
@@ -215,7 +223,8 @@ func (c Cache) unitsOf(command Command, dependenciesOf func(terragrunt.Unit) []t
 }
 
 // readUnits evaluates the units in dirs, and all that dependenciesOf leads to from them. It returns them by directory, and the graph of
-// their dependencies. A unit that is invalid or missing is no error.
+// their dependencies. A unit that is invalid or missing is no error, and is in the result too. In the graph, unknownUnit stands for a
+// dependency or an include that cannot be evaluated.
 func (c Cache) readUnits(
 	evaluator *terragrunt.Evaluator, dirs []string, dependenciesOf func(terragrunt.Unit) []terragrunt.Value,
 ) (map[string]terragrunt.Unit, graph) {
@@ -253,7 +262,8 @@ func (c Cache) mayUseSource(command Command, dir string) bool {
 }
 
 // unitsAt returns the directories that the path of a dependency stands for: that directory itself, and, if it has a stack file or the path
-// names one, the units that the stack generates.
+// names one, the units that the stack generates. If the stack cannot be read completely, or has autoincludes, it adds all units that are in
+// its .terragrunt-stack.
 func (c Cache) unitsAt(dir string) []string {
 	if filepath.Base(dir) == filekind.StackFile {
 		dir = filepath.Dir(dir)
@@ -273,7 +283,8 @@ func (c Cache) unitsAt(dir string) []string {
 }
 
 // directoriesWith returns the directories at or below dir that have one of the named files. It follows no symbolic links, such as those to
-// Bazel's outputs, and does not enter .git, .terraform or Terragrunt's copies.
+// Bazel's outputs, and does not enter .git, .terraform or Terragrunt's copies. A directory is listed once for each of the files that it
+// has.
 func directoriesWith(dir string, files ...string) (dirs []string) {
 	entries, _ := os.ReadDir(dir)
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == versionFile }) {

@@ -51,7 +51,8 @@ type options struct {
 }
 
 // linesOf returns the lines of a file of filters, without comments and empty lines. The first of flags that is set names that file, and
-// otherwise file does. A missing file has no lines.
+// otherwise file does. A missing file has no lines. A relative path starts at the working directory, and of a repeated flag the last value
+// is used.
 func (o options) linesOf(file string, flags ...string) (lines []string) {
 	for _, flag := range slices.Backward(flags) {
 		if files := o.values(flag); len(files) > 0 {
@@ -176,7 +177,8 @@ func (t term) excludes(top, dir string) bool {
 }
 
 // mayMatch reports whether a term may keep the unit in dir, in any release. A term that matches a stack above dir may stand for its units.
-// A Git filter matches no unit of the checkout. mayMatch ignores dependents and dependencies, which its caller adds.
+// A Git filter matches no unit of the checkout. mayMatch ignores dependents and dependencies, which its caller adds. A negated term may
+// keep every unit that it is not certain to exclude.
 func (t term) mayMatch(top, dir string) bool {
 	switch {
 	case t.isNegated:
@@ -247,7 +249,7 @@ func (c Command) mayBeSelected(dirs []string, readGraph func() graph) []string {
 
 // maySelect returns the units that one filter may select. If the filter begins with a negation, those are all of dirs. If any term follows
 // the graph, they are the units around such terms, whatever the other terms say. Otherwise they are those of dirs that every term may
-// match.
+// match. A Git filter by itself selects no unit. The result may repeat a unit.
 func (f filter) maySelect(top string, dirs []string, readGraph func() graph) (selected []string) {
 	if f[0].isNegated { // Terragrunt 1.0 takes the whole filter for an exclusion, and 1.2 for a selection
 		return dirs
@@ -271,7 +273,8 @@ type graph map[string][]string
 const unknownUnit = ""
 
 // around returns the units that a term may match, with their dependents or dependencies at any depth, as the term asks. A unit with an
-// unknown dependency counts as a dependent of every unit. If the dependencies lead to an unknown unit, around returns all units.
+// unknown dependency counts as a dependent of every unit. If the dependencies lead to an unknown unit, around returns all units. The result
+// may repeat a unit, and may have unknownUnit.
 func (g graph) around(t term, top string) (dirs []string) {
 	var targets []string
 	dependents := graph{}

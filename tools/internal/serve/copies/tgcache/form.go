@@ -45,7 +45,7 @@ func (c unitCopy) formFor(isFromStore bool) form {
 // wantedForm returns the form that Fill gives the copy. Terragrunt downloads a revision only once, so a copy that already has the unit's
 // revision keeps the way in which it has got it: through the store or not. For a command that may need the files as they are, such as the
 // apply of a saved plan, it keeps exactly the stamp's form. Any other copy gets the form in which this Terragrunt would download it. A
-// cas:: source always comes through the store.
+// cas:: source always comes through the store. wantedForm may start Terragrunt to learn its release.
 func (c unitCopy) wantedForm(use tfcli.Use, isPlannedAnew bool) form {
 	old := c.readStamp()
 	isKept := c.hasVersion() && (old.Content == "" || old.isOf(c.source.pkg.Package))
@@ -74,7 +74,7 @@ func (c unitCopy) foundForm() form {
 }
 
 // downloadedForm returns the form of Terragrunt's own download, as its .git or its read-only files show it. It returns unrecorded if the
-// copy does not show it.
+// copy does not show it. A cas:: source always has a form from the store.
 func (c unitCopy) downloadedForm() form {
 	switch {
 	case c.source.isStored():
@@ -90,8 +90,8 @@ func (c unitCopy) downloadedForm() form {
 }
 
 // shape gives the unpacked package the form of the copy, and returns its directory that corresponds to the copy's top. For a form from the
-// store, it restores the committed line endings and Git's modes in a Git source, and for readOnly it removes the permission to write. It
-// changes nothing for the plain form.
+// store, it restores the committed line endings and Git's modes in a Git source, and for readOnly it removes the permission to write.
+// States, and the files that the unit's own will replace, stay writable. It changes nothing for the plain form.
 func (c unitCopy) shape(unpacked string) (fresh string, err error) {
 	fresh = filepath.Join(unpacked, c.source.root)
 	if !c.form.isFromStore() {

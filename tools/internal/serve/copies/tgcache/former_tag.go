@@ -11,7 +11,8 @@ import (
 )
 
 // formerTag returns the annotated tag object with this ID, or nil. It looks in the MODULE.bazel.lock of HEAD and of earlier commits, since
-// generation 17 of that file has stored such objects. The ID authenticates the object.
+// generation 17 of that file has stored such objects. The ID authenticates the object. It runs Git offline, and skips the commits that the
+// clone lacks.
 //
 // A server forgets a tag that has moved. The copies that are named after that tag must not lose their local states when the lock target
 // removes the object from the file.

@@ -24,6 +24,10 @@ var writtenByRuns = lazyregexp.New(`(^|/)\.terra|terragrunt\.(values|autoinclude
 // checkGenerated compares the generated directories of units with their locked remote templates. It returns ErrNotLocked if a template is
 // not locked, if a directory has other files, as when plain Terragrunt has generated it from a moved ref, or if no block generates a unit.
 // Even then, it returns the value for Cache.stored. That also covers the units in unchecked, which it does not compare.
+//
+// It fetches the templates, and unpacks them into a temporary directory. If one cannot be served, it returns that error, such as
+// errNoCommit. It reports only the first problem, from the innermost template on, and skips listed templates. Both results are nil if no
+// stack file of the user's is in or above the units.
 func (c Cache) checkGenerated(units, unchecked []string) (stored map[string]storedSources, err error) {
 	units, needed := c.remoteOnes(units), c.remoteOnes(slices.Concat(units, unchecked))
 	if len(c.ownStacks(needed)) == 0 {
@@ -65,7 +69,7 @@ func (c Cache) remoteOnes(units []string) (dirs []string) {
 }
 
 // hasStray reports whether unit is inside the template's generated directory, although neither the stack file generates it nor the locked
-// template has a unit file there.
+// template has a unit file there. A template that is not served has no unit files.
 func (t template) hasStray(unit string) bool {
 	if !fsutil.IsWithin(t.Dir, unit) || slices.ContainsFunc(t.stack.Units, func(u terragrunt.StackUnit) bool { return u.Dir == unit }) {
 		return false
@@ -75,7 +79,8 @@ func (t template) hasStray(unit string) bool {
 }
 
 // differences returns the files of a template that its generated directory lacks or has changed, and any further configuration, variable or
-// unit file at the top of that directory. It ignores the files that runs write, and those that Terragrunt has generated.
+// unit file at the top of that directory. It ignores the files that runs write, further files that Terragrunt has generated, and the
+// changes that isCopy allows.
 func (c Cache) differences(t template) (names []string) {
 	locked := os.DirFS(filepath.Join(t.files, t.Subdir))
 	_ = fs.WalkDir(locked, ".", func(name string, _ fs.DirEntry, _ error) error {

@@ -14,7 +14,7 @@ import (
 )
 
 // withGlobalSettings returns environ with GIT_CONFIG_GLOBAL set to a new file in scratch. That file includes the user's global files, and
-// repeats the url.* and protocol.* entries of settings.
+// repeats the url.* and protocol.* entries of settings. It omits a global file that the user may not read.
 //
 // From 1.2.3, Terragrunt promises only the global and the system settings to `git ls-remote`. GIT_CONFIG_COUNT still has all settings,
 // because only that wins over those of a repository.
@@ -49,7 +49,8 @@ func isDenied(name string) bool {
 }
 
 // globalSettingsFiles returns the paths of the user's global Git settings, in the order in which Git reads them: $GIT_CONFIG_GLOBAL alone,
-// or else git/config in the configuration directory, and ~/.gitconfig. They need not exist.
+// or else git/config in the configuration directory, and ~/.gitconfig. They need not exist. Without a home directory, it omits the paths
+// that depend on it.
 func globalSettingsFiles(environ process.Env) (files []string) {
 	if file := environ.Get("GIT_CONFIG_GLOBAL"); file != "" {
 		file, _ = filepath.Abs(file) // an include would be relative to our file

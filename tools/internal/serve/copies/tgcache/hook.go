@@ -65,7 +65,7 @@ func (c unitCopy) judgeRefill(unit terragrunt.Unit, old unitStamp, fresh string,
 }
 
 // addedFiles returns the files of the copy that are neither from the download, the last package or fresh, nor the unit's own. It also
-// returns the files in c.ofHook.
+// returns the files in c.ofHook. States, Terragrunt's files and the files that its manifests list count as the unit's own.
 func (c unitCopy) addedFiles(old unitStamp, fresh string) []string {
 	isOwn := c.rules(fresh, nil).IsOwn
 	return slices.DeleteFunc(fsutil.ListFiles(c.top), func(name string) bool {
@@ -93,7 +93,8 @@ func (c unitCopy) touchedByHook(old unitStamp, difference inplace.Difference) []
 
 // keepEdits returns the error for a copy that is not refilled, because a hook may have edited the files in edited. outdated are its files
 // of another revision. The error is ErrHookEdits, which fails the command, only if there are such files and the unit is known to have an
-// init-from-module hook, which the user can change. Otherwise it is ErrNotLocked.
+// init-from-module hook, which the user can change. Otherwise it is ErrNotLocked. For a stored source, it adds the advice to delete the
+// cached copy.
 func keepEdits(unit terragrunt.Unit, edited, outdated []string) (err error) {
 	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
 	const unread = "an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in "

@@ -22,7 +22,8 @@ type ownNames struct {
 }
 
 // ownNamesOf predicts the files that Terragrunt adds to the copy of the unit in dir: its generated files, its variable files,
-// .terraform.lock.hcl, and the files of dir outside hidden directories. All their names begin with subdir, where the unit runs.
+// .terraform.lock.hcl, and the files of dir outside hidden directories. All their names begin with subdir, where the unit runs. It omits a
+// generated file with an absolute path. If a path or an include cannot be evaluated, it marks the result as incomplete.
 func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 	own := ownNames{files: map[string]terragrunt.Generated{}, isIncomplete: unit.Unread.IsSet()}
 	for _, generated := range unit.Generated {
@@ -95,7 +96,8 @@ func (c unitCopy) isLoaded(name string) bool {
 }
 
 // isState reports whether a file is in a .terraform directory, or has .tfstate in its name and is a state or its backup. Such a file is
-// never replaced, even if the source has committed it.
+// never replaced, even if the source has committed it. Configuration and variable files outside .terraform are never states. For a name
+// with another ending than .tfstate or .backup, isState reads the file's first bytes.
 func (c unitCopy) isState(name string) bool {
 	switch {
 	case isInDataFolder(name):
@@ -113,9 +115,10 @@ func isInDataFolder(name string) bool {
 // rules returns the copy as package inplace takes it, with the rules for what may stay beside the package that is unpacked in fresh. former
 // are the own names of the last stamp.
 //
-// Own files stay: states, Terragrunt's files, the unit's files unless they yield to the package's, and those in c.ofHook and c.packed. Of
-// the other files that the package lacks, these cannot stay: the unit's former files, files of another commit, and what Terraform would
-// load in a directory of the package.
+// Own files stay: states, Terragrunt's files, the unit's files unless they yield to the package's, and those in c.ofHook and c.packed. So
+// do the unit and stack files that Terragrunt has rewritten in a stored source, and, if the unit's files are not all known, loaded files
+// with Terragrunt's signature. Of the other files that the package lacks, these cannot stay: the unit's former files, files of another
+// commit, and what Terraform would load in a directory of the package.
 func (c unitCopy) rules(fresh string, former []string) inplace.Copy {
 	isPackaged := func(name string) bool { return fsutil.Exists(filepath.Join(fresh, name)) }
 	isOwn := func(name string) bool {

@@ -101,7 +101,8 @@ func (c Cache) preparePasses(
 }
 
 // leavesOut reports whether the command's filters select none of the stacks of a pass. It finds out by running the pass with all of Git's
-// protocols forbidden, which succeeds only then. For a pass without filters, it returns false and runs nothing.
+// protocols forbidden, which succeeds only then. That run has the effects of any generation, such as the user's run_cmd, but ignores
+// --source-update, and its output is discarded. For a pass without filters, leavesOut returns false and runs nothing.
 func (c Command) leavesOut(p pass, terminal process.Terminal, terragrunt string, environ process.Env) bool {
 	if len(p.filters) == 0 { // it is the only pass, or the command has no filter of stacks
 		return false
@@ -112,7 +113,9 @@ func (c Command) leavesOut(p pass, terminal process.Terminal, terragrunt string,
 }
 
 // runPasses runs the passes in order, and stops at a failure or a signal. isFinal is true if all have succeeded. A signal is no error. It
-// shows Terragrunt's log only after a failure, or if the command does nothing but generate.
+// shows Terragrunt's log only after a failure, or if the command does nothing but generate. The error of a failed pass also names its first
+// template that is not locked. A later pass in the first one's directory ignores --source-update, which would delete what that pass has
+// generated. A log that misleadingly says that no stack was found is not shown.
 func (c Cache) runPasses(command Command, passes []pass, terminal process.Terminal, terragrunt string) (isFinal bool, err error) {
 	hasShown := false
 	for i, p := range passes {

@@ -79,7 +79,7 @@ func errOtherSource(planned planmark.Package, found string) error {
 // its times. A plan may have packed them, and its apply would otherwise upload what the source has committed.
 //
 // They are the files with the content that the plan's mark records. In a copy of the locked Git source that has only lost its times, they
-// also include the files that cannot have come with a download.
+// also include the files that cannot have come with a download. Configuration and automatically loaded variable files are never among them.
 func (c unitCopy) packedFiles(old unitStamp, edited []string) []string {
 	var ofPlan inplace.Files
 	if c.hasCurrentPlan() {
@@ -101,7 +101,7 @@ func (c unitCopy) isFromGit() bool { return strings.HasPrefix(c.source.pkg.Sourc
 // depend. Edits of configuration and of the unit's files do not matter, and neither does a copy of another version.
 //
 // A plan that is marked with the locked package passes, unless the copy may have lost its times and its edits cannot be told from a
-// download. A mark lacks the edits that came after Terraform had ended, as from a hook.
+// download, as for a stored source or one that is not from Git. A mark lacks the edits that came after Terraform had ended, as from a hook.
 func (c unitCopy) checkRestoring(old unitStamp, edited []string) error {
 	edited = slices.DeleteFunc(without(edited, old.Own), c.isLoaded) // the plan has its own configuration
 	mayHaveLostTimes := old.isOf(c.source.pkg.Package) && !c.isVouchedBy(old)
@@ -116,7 +116,8 @@ func (c unitCopy) checkRestoring(old unitStamp, edited []string) error {
 }
 
 // putBack restores the data files that the applied plan has rewritten, such as a zip file that it has packed again, if a refill has set
-// them aside since. It does so only for a plan that is marked with the locked package, and returns inuse.ErrApplying during another apply.
+// them aside since. It does so only for a plan that is marked with the locked package, and returns inuse.ErrApplying if there is a file to
+// restore during another apply.
 func (c unitCopy) putBack() error {
 	if !c.hasCurrentPlan() || len(c.plan.source.Rewritten) == 0 {
 		return nil
@@ -152,7 +153,8 @@ func (c Cache) BeginPlan(top string) (finish func() planmark.Package) {
 
 // CheckPlan returns ErrPlanOutdated if the copy at top has another source than the plan's mark. It covers the copies that Check cannot
 // compare with the locked source, and one that another command has refilled since. It may return planmark.ErrFilesMissing if the copy has
-// the package's original in place of a file that the plan has rewritten. A plan without a mark passes.
+// the package's original in place of a file that the plan has rewritten. For a copy that no stamp vouches for, it compares only the hash of
+// the query. A plan without a mark passes, and so does an empty top.
 func CheckPlan(top string, plan planmark.Plan) error {
 	planned := plan.Source
 	if top == "" || planned.Content == "" {

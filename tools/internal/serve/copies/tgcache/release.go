@@ -23,7 +23,8 @@ var (
 )
 
 // releaseOf returns the version of a Terragrunt program, or the guess of askRelease. Asking costs about as much as planning a small unit,
-// so the answer is remembered while the program's file is unchanged, unless that is a wrapper or a version manager.
+// so the answer is remembered in the user's cache while the program's file is unchanged, unless that is a wrapper or a version manager. It
+// never fails, but does not remember a guess that came with an error.
 func releaseOf(ctx context.Context, terragrunt string, environ process.Env) string {
 	release, _ := remember.Value([]any{"terragrunt", terragrunt}, func(watch func(string)) (string, error) {
 		watch(terragrunt)
@@ -36,8 +37,8 @@ func releaseOf(ctx context.Context, terragrunt string, environ process.Env) stri
 	return release
 }
 
-// askRelease returns the version that `terragrunt --version` prints. If it prints none, askRelease returns 1.1.0 if the program merges
-// terragrunt.autoinclude.hcl by default, and otherwise 1.0.0. It returns that guess even with an error.
+// askRelease returns the version that `terragrunt --version` prints. If it prints none, askRelease also runs `terragrunt render`, and
+// returns 1.1.0 if the program merges terragrunt.autoinclude.hcl by default, and otherwise 1.0.0. It returns that guess even with an error.
 func askRelease(ctx context.Context, terragrunt string, environ process.Env) (string, error) {
 	cmd := exec.CommandContext(ctx, terragrunt, "--version")
 	cmd.Env = append(environ.Without("TG_", "TERRAGRUNT_"), environ.Only("TG_VERSION=", "TERRAGRUNT_VERSION=")...) // of version managers

@@ -60,7 +60,8 @@ func byRepository(all []template) (map[string]repository, error) {
 
 // serve creates a temporary Git repository in scratch for each URL of the served templates, and returns the environment in which Git takes
 // those URLs from there. Under --locked, that environment forbids other downloads, unless a template is listed. serve fails if one URL has
-// both served and other templates, or if Git does not follow the redirection.
+// both served and other templates, or if Git does not follow the redirection. It also fails as byRepository and repository.create do. It
+// writes a file of Git settings into scratch. Without any template, it returns environ unchanged.
 //
 // These settings also reach the run_cmd of a stack file, so none of them may change the branches or objects of another repository.
 func (c Cache) serve(ctx context.Context, all []template, scratch string, environ process.Env) (process.Env, error) {
@@ -190,9 +191,9 @@ func (r repository) create(ctx context.Context, runner git.Runner) error {
 	return nil
 }
 
-// useRealObjects adds the server's commit, and any annotated tag, to the repository, and points the ref name at them. It fails unless the
-// locked files are exactly that commit's tree. Terragrunt names the directory of a stored source after that object, so with a commit of
-// ours it would not find a local state.
+// useRealObjects adds the server's commit, and any annotated tag, to the repository, and points the ref name at them. It marks the
+// repository as shallow, since the commit's parents are absent. It fails unless the locked files are exactly that commit's tree. Terragrunt
+// names the directory of a stored source after that object, so with a commit of ours it would not find a local state.
 func (t template) useRealObjects(ctx context.Context, runner git.Runner, name string) error {
 	commit := t.pkg.Package.Commit
 	if err := module.CheckRecreation(t.ref, commit, t.objects.Commit, t.files); err != nil {

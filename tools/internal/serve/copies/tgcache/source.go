@@ -75,9 +75,10 @@ type source struct {
 	commit      []byte // the Git object of a cas:: source
 }
 
-// sourceOf returns the locked source of a unit. It returns ErrNotLocked if the source is local, cannot be evaluated or is not in the
-// mirror, and otherwise any error of packageOf. If only the package is unavailable, the result still has the names of the copy. The error
-// does not repeat the source, since an unlocked one may have credentials.
+// sourceOf returns the locked source of a unit. It returns ErrNotLocked if the source is local, cannot be evaluated, is invalid or
+// ambiguous, or is not in the mirror, and otherwise any error of packageOf. If only the package is unavailable, the result still has the
+// names of the copy. The error does not repeat the source, since an unlocked one may have credentials. For a cas:: source, it returns the
+// result of storedSourceOf.
 func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 	address, version, isRemote := unit.RemoteSource()
 	switch {
@@ -116,7 +117,8 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 
 // hashesWithVersion returns the query hashes for a unit with a version attribute. Terragrunt adds the release to the query as the registry
 // lists it, with or without a v, and the lock does not say which. So both stand for the locked source. If Fill has written the wrong one,
-// Terragrunt downloads once, and Check verifies that download.
+// Terragrunt downloads once, and Check verifies that download. The spelling with the v comes first only if the attribute has a v. query
+// stays as it is.
 func hashesWithVersion(query url.Values, attribute, release string) (hashes []string) {
 	spellings := []string{release, "v" + release}
 	if strings.HasPrefix(strings.Trim(attribute, "= "), "v") {
@@ -130,9 +132,9 @@ func hashesWithVersion(query url.Values, attribute, release string) (hashes []st
 	return hashes
 }
 
-// packageOf returns the mirror's package for the source of a unit or a template: the release that version specifies for a registry's
-// module, and otherwise the package that the directory's record selects. It returns errNoCommit if that record cannot be served. Without a
-// package, it returns the reason for its refusal, or ErrNotLocked.
+// packageOf returns the mirror's package for the source of a unit or a template: for a registry's module, the mirror's first release that
+// version allows, and otherwise the package that the directory's record selects. It returns errNoCommit if that record cannot be served.
+// Without a package, it returns the reason for its refusal, or ErrNotLocked.
 func (c Cache) packageOf(call records.Call, version string) (stage.RemoteModule, error) {
 	s, exact := call.Source, pin.Requirement{Kind: pin.Module, Constraint: version}
 	if s.IsRegistry() {
@@ -161,7 +163,8 @@ func (s source) String() string {
 }
 
 // unpack fetches a package if necessary, verifies it, and unpacks it below scratch. It returns the directory with what Terragrunt would
-// have downloaded, which is only the subdirectory if a registry names one.
+// have downloaded, which is only the subdirectory if a registry names one. That subdirectory is a copy, with files in place of symbolic
+// links.
 func (c Cache) unpack(pkg stage.RemoteModule, scratch string) (dir string, err error) {
 	if c.Fetch != nil {
 		if pkg, err = c.Fetch(pkg); err != nil {

@@ -37,10 +37,15 @@ func affectsGeneration(flag string) bool {
 }
 
 // GenerateStacks has Terragrunt generate the units that the command is going to generate, so that Fill finds them. Remote templates then
-// come from the mirror. It does nothing if the command generates no stacks, or is itself one of our passes.
+// come from the mirror. It does nothing if the command generates no stacks, or is itself one of our passes. Nor does it act if there is no
+// stack file at or below the working directory.
 //
 // isFinal is true if it has supplied remote templates, and the command must then not generate again. If no template needs the mirror, or
-// the command has a Git filter, it generates only for Fill's sake, and ignores a failure.
+// the command has a Git filter, it generates only for Fill's sake, and ignores a failure. It omits that generation if the command needs no
+// filled copy, or forces a download.
+//
+// It may fetch templates and print warnings, and returns the refusal of admitTemplates before Terragrunt starts. After a signal, it returns
+// false without an error.
 func (c Cache) GenerateStacks(
 	ctx context.Context, command Command, terminal process.Terminal, terragrunt string, environ process.Env,
 ) (isFinal bool, err error) {
@@ -103,7 +108,8 @@ func (c Cache) warnOfForgottenTags(all []template) {
 }
 
 // outerTemplates returns the packages of the remote templates that the user's own stack files in and above dirs name, so that they can be
-// fetched together. It fetches and unpacks nothing, so it omits the templates that a remote stack names.
+// fetched together. It fetches and unpacks nothing, so it omits the templates that a remote stack names. It also omits those that are
+// listed or not locked.
 func (c Cache) outerTemplates(dirs []string) (packages []stage.RemoteModule) {
 	c.Fetch = func(pkg stage.RemoteModule) (stage.RemoteModule, error) {
 		packages = append(packages, pkg)
@@ -127,9 +133,12 @@ func (c Cache) firstUnlocked(all []template) error {
 	return nil
 }
 
-// admitTemplates returns why Terragrunt must not generate from these templates, or nil. A template that is not locked, or any remote one
-// under a Git filter, only causes a warning. Under NeedsMirror it is refused, and so it is under --locked, unless a filter of stacks may
-// leave it out. In an outdated shell, a command that only generates fails if it needs any remote template.
+// admitTemplates returns why Terragrunt must not generate from these templates, or nil. A template that is not locked, or a served one
+// under a Git filter, only causes a printed warning. Under NeedsMirror it is refused. Under --locked it is refused too, unless a filter of
+// stacks may leave it out. It then passes without a warning. With a Git filter, --locked refuses it even beside a filter of stacks.
+//
+// Only the first unavailable template is judged. If it is unavailable for another reason than ErrNotLocked, that error is returned. In an
+// outdated shell, a command that only generates gets c.Stale if it needs any remote template that is not listed.
 func (c Cache) admitTemplates(command Command, all []template) error {
 	err := c.firstUnlocked(all)
 	isServed := slices.ContainsFunc(all, template.isServed)
@@ -152,7 +161,8 @@ func (c Cache) admitTemplates(command Command, all []template) error {
 }
 
 // runGeneration runs `terragrunt stack generate` for one pass, and returns its output without printing it, and whether it has succeeded. A
-// generation may run the user's commands, so Terragrunt gets the signals that it would, but none of the input.
+// generation may run the user's commands, so Terragrunt gets the signals that it would, but none of the input. It waits for Terragrunt, and
+// sets generatingVariable, so that the shim does not generate again.
 func (c Command) runGeneration(terminal process.Terminal, terragrunt string, p pass) (output []byte, isDone bool) {
 	log, err := os.CreateTemp("", "tfmirror-") // a pipe would wait for whatever those commands leave running
 	if err != nil {

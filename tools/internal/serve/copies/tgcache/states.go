@@ -49,7 +49,7 @@ func (c unitCopy) hold() error {
 }
 
 // renewHold replaces the states in the held copy with links to the copy's present states, so that no state comes back that the user has
-// replaced or removed. If the copy has no state any more, it drops the hold.
+// replaced or removed. If the copy has no state any more, it drops the hold. The caller must keep other commands out.
 func (c unitCopy) renewHold() error {
 	states := statesIn(c.top)
 	if len(states) == 0 {
@@ -68,9 +68,9 @@ func (c unitCopy) renewHold() error {
 	return nil
 }
 
-// settle deals with the held copy, if there is one, while other commands are kept out. If Terragrunt has downloaded nothing since the
-// refill, it calls ifUntouched. Otherwise it ends the hold: it restores the whole copy after a failed download that has left no state, and
-// else only the states.
+// settle deals with the held copy, if there is one, and for that waits until it can keep other commands out. If Terragrunt has downloaded
+// nothing since the refill, it calls ifUntouched. Otherwise it ends the hold: it restores the whole copy after a failed download that has
+// left no state, and else only the states. An error of these steps gets the advice to move a missing state back by hand.
 func (c unitCopy) settle(ctx context.Context, ifUntouched func() error) error {
 	if !c.isHeld() {
 		return nil
@@ -96,7 +96,7 @@ func (c unitCopy) settle(ctx context.Context, ifUntouched func() error) error {
 }
 
 // restoreCopy replaces the remains of a failed download with the held copy, and tells the user. Its files, except the providers, first
-// become independent of their hard links. No stamp vouches for the restored copy.
+// become independent of their hard links. No stamp vouches for the restored copy. It deletes whatever the copy had, and ends the hold.
 func (c unitCopy) restoreCopy() error {
 	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), isOfProvider) {
 		held := filepath.Join(c.heldDir(), name)
@@ -119,7 +119,7 @@ func (c unitCopy) restoreCopy() error {
 
 // restoreStates copies back each held state that the copy lacks, tells the user, and ends the hold. It overwrites no state, since the one
 // in the copy may be newer. If a held state differs, or the download has deleted other files together with a state, it moves the held copy
-// aside with a warning instead of deleting it.
+// aside with a warning instead of deleting it. Before that move, it deletes the held providers, to save space.
 func (c unitCopy) restoreStates() error {
 	var replaced []string
 	wasDeleted := false
@@ -159,8 +159,8 @@ func isOfProvider(name string) bool {
 	return strings.Contains("/"+name, "/"+stage.DataFolder+"/providers/")
 }
 
-// copyHeld copies the file held to the path to, which may be the same, so that the result shares its content with no other name. It skips a
-// symbolic link.
+// copyHeld copies the file held to the path to, which may be the same, so that the result shares its content with no other name. It creates
+// the directories above to, for the user alone, and keeps the file's mode. It skips a symbolic link.
 func copyHeld(held, to string) error {
 	info, err := os.Lstat(held)
 	if err != nil || !info.Mode().IsRegular() {
@@ -172,8 +172,8 @@ func copyHeld(held, to string) error {
 	return fsutil.CopyFile(held, to, info.Mode())
 }
 
-// onlyHeld returns the held files that the copy has lost, such as a key that a module wrote, except those of Terraform, Terragrunt and Git.
-// They cannot go back, since they may be part of another revision.
+// onlyHeld returns the held files that the copy has lost, such as a key that a module wrote, except for backups of states and the files of
+// Terraform, Terragrunt and Git. They cannot go back, since they may be part of another revision.
 func (c unitCopy) onlyHeld() []string {
 	return slices.DeleteFunc(fsutil.ListFiles(c.heldDir()), func(name string) bool {
 		isOfTools := strings.Contains("/"+name, "/.terra") || strings.HasSuffix(name, ".tfstate.backup")
@@ -187,7 +187,8 @@ func statesIn(top string) []string {
 }
 
 // needsHolding reports whether a regular file is a state, or the file that selects the workspace. A backend may give a state any name, so
-// besides *.tfstate it recognizes one by its first bytes. It is false for the record of the backend and the modules in .terraform.
+// besides *.tfstate it recognizes one by its first bytes. It is false for the record of the backend and the modules in .terraform. It is
+// also false if it needs those bytes, and cannot read them.
 func needsHolding(top, name string) bool {
 	_, inData, _ := strings.Cut("/"+name, "/"+stage.DataFolder+"/")
 	if inData == tfcli.RecordFile || strings.HasPrefix(inData, "modules/") || !fsutil.IsRegular(filepath.Join(top, name)) {
@@ -207,7 +208,8 @@ func needsHolding(top, name string) bool {
 }
 
 // linkTree recreates the tree from at the path to, with hard links in place of its files. It opens no directory to more users than before,
-// and leaves out what it may not read, as a container may have written.
+// and leaves out what it may not read, as a container may have written. It also leaves out sockets and other special files. The directory
+// to must not exist yet.
 func linkTree(from, to string) error {
 	return filepath.Walk(from, func(file string, info fs.FileInfo, err error) error {
 		link := filepath.Join(to, fsutil.Relative(from, file))
@@ -225,8 +227,9 @@ func linkTree(from, to string) error {
 	})
 }
 
-// hardLink creates to as a hard link to from, or as a copy where it cannot link. For a symbolic link, it creates an equal one. Terraform
-// writes a state in place, so a hard link also follows an apply outside with_mirror.
+// hardLink creates to as a hard link to from, or as a copy where it cannot link. For a symbolic link, it creates an equal one. It creates
+// the directories above to, for the user alone. Terraform writes a state in place, so a hard link also follows an apply outside
+// with_mirror.
 func hardLink(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err

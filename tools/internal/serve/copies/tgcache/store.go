@@ -75,7 +75,7 @@ func (c unitCopy) acceptPlansIn(name string) error {
 
 // notePlans updates the record of acceptPlansIn before a copy is filled. The user's own init accepts plans in this copy. If there is no
 // record, and the copy is new in a unit that has been run before, it refuses all plans, because another copy may have saved one, as with
-// plain Terragrunt.
+// plain Terragrunt. It does nothing unless the source is stored.
 func (c unitCopy) notePlans(isUsersInit bool) error {
 	switch {
 	case isUsersInit:
@@ -88,7 +88,8 @@ func (c unitCopy) notePlans(isUsersInit bool) error {
 
 // refusePlansOfOtherFiles must be called before a refill. If Terragrunt's own copy of a stored source, which has no stamp, differs from the
 // package in fresh, it records that all saved plans without a mark are refused, since one may depend on what differs. A variable file that
-// a hook has added is harmless, because the plan has its values.
+// a hook has added is harmless, because the plan has its values. It does nothing if the copy lacks the unit's version. Its error is only
+// that of writing the record.
 func (c unitCopy) refusePlansOfOtherFiles(old unitStamp, fresh string) error {
 	if !c.source.isStored() || old.Source != "" || !c.hasVersion() {
 		return nil
@@ -102,7 +103,7 @@ func (c unitCopy) refusePlansOfOtherFiles(old unitStamp, fresh string) error {
 }
 
 // checkPlannedCopy returns ErrPlanOutdated if the record of acceptPlansIn exists, and does not name this copy. It returns nil unless the
-// source is stored, and for a plan that is marked with the locked package.
+// source is stored, and for a plan that is marked with the locked package. An unreadable record counts as missing.
 func (c unitCopy) checkPlannedCopy() error {
 	if !c.source.isStored() || c.hasCurrentPlan() {
 		return nil

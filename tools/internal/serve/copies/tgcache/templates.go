@@ -75,8 +75,10 @@ func (c Cache) templateCall(dir string, s module.Source) records.Call {
 func (c Cache) isLocal(unit string) bool { return c.Local != "" && fsutil.IsWithin(c.Local, unit) }
 
 // readTemplates evaluates the user's stack files in and above dirs, and returns their remote templates. If isNeeded is true for a generated
-// directory, it unpacks the locked template into scratch, and follows the templates that it names. A template that the mirror cannot supply
-// has the reason in its field unlocked. For a stack that cannot be evaluated and may download, it adds a template without a URL.
+// directory, it fetches the locked template unless that is listed, unpacks it into scratch, and follows the templates that it names. A
+// template that the mirror cannot supply has the reason in its field unlocked. For a stack that cannot be evaluated and may download, it
+// adds a template without a URL. It also fetches the Git objects of the templates that need them. A unit without a block for a branch gets
+// the commit of another unit of its stack.
 func (c Cache) readTemplates(dirs []string, scratch string, isNeeded func(dir string) bool) (all []template) {
 	unpacked := map[string]unpackResult{} // by package
 	objects := map[string]objectsResult{} // likewise
@@ -141,7 +143,8 @@ func (c Cache) readTemplates(dirs []string, scratch string, isNeeded func(dir st
 	return all
 }
 
-// ownStacks returns the real paths of the directories in or above dirs that have a stack file which Terragrunt has not generated.
+// ownStacks returns the real paths of the directories in or above dirs that have a stack file which Terragrunt has not generated. It looks
+// only inside the checkout, and sorts the result.
 func (c Cache) ownStacks(dirs []string) (found []string) {
 	evaluator, top, isSeen := terragrunt.NewEvaluator(c.Checkout, nil), fsutil.RealPath(c.Checkout), map[string]bool{}
 	for _, dir := range dirs {
@@ -160,8 +163,8 @@ type unpackResult struct {
 	err   error
 }
 
-// unpackTemplate sets t.pkg to the locked package of call, and t.files to a directory in scratch with its files. It unpacks each package
-// only once, and keeps the result or the error in unpacked.
+// unpackTemplate sets t.pkg to the locked package of call, and t.files to a directory in scratch with its files. It fetches and unpacks
+// each package only once, and keeps the result or the error in unpacked. After an error, t.files stays empty.
 func (c Cache) unpackTemplate(t *template, call records.Call, scratch string, unpacked map[string]unpackResult) (err error) {
 	if t.pkg, err = c.packageOf(call, ""); err != nil {
 		return err
@@ -184,9 +187,10 @@ type objectsResult struct {
 	err      error
 }
 
-// objectsOf returns the Git objects that a record names. It reads them from their own package, once for each, and keeps the result in read.
-// A record of generation 17 has the objects itself. If the annotated tag is missing, it tries formerTag. It does not verify the objects
-// against the template's commit, which useRealObjects does.
+// objectsOf returns the Git objects that a record names. It fetches their own package and reads them from there, once for each, and keeps
+// the result in read. A record of generation 17 has the objects itself. If the annotated tag is missing, it tries formerTag, and sets
+// lacksTag if that finds none either. After an error, the objects are empty, but not nil. It does not verify the objects against the
+// template's commit, which useRealObjects does.
 func (c Cache) objectsOf(t template, record *fact.Template, read map[string]objectsResult) objectsResult {
 	if record.GitObjects == nil {
 		return objectsResult{objects: record}

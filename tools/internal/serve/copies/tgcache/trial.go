@@ -28,8 +28,9 @@ func (c unitCopy) beginTrial() error {
 }
 
 // endTrial must be called before the copy gets its locked package. If the copy has run another ref, it has package records note whether the
-// locked commit may be behind that trial: by the clone's history if there is one, and otherwise by asking the server. It then deletes
-// triedFile. old is the last stamp.
+// locked commit may be behind that trial: by the clone's history if there is one, and otherwise by the server's answer alone. Even with a
+// history, package records may ask the server, and write the file of trials. Unless that fails, endTrial then deletes triedFile, even if
+// there was no trial. old is the last stamp.
 func (c unitCopy) endTrial(ctx context.Context, old unitStamp) (err error) {
 	hasOtherRef := c.isFromGit() && isDownload(c.top) && !c.hasVersion() && !c.isVouchedBy(old)
 	hasHistory := c.downloadedForm() == plain && !fsutil.Exists(c.path(".git/shallow"))

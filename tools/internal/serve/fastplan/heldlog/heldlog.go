@@ -27,7 +27,7 @@ type Log struct {
 }
 
 // Hold returns a Log that passes its text on to out, up to the first match of result, and keeps the rest back. earlier is what Passed has
-// returned for an earlier attempt. Its lines are not printed again.
+// returned for an earlier attempt. Its lines are not printed again. It starts a goroutine, which runs until that match or until Finish.
 func Hold(out io.Writer, result *lazyregexp.Regexp, earlier string) *Log {
 	l := &Log{stop: make(chan struct{}), stopped: make(chan struct{}), repeated: map[string]int{}}
 	for line := range strings.Lines(earlier) {
@@ -87,7 +87,7 @@ func (l *Log) withoutRepeated(text string) string {
 }
 
 // Finish stops passing text on, and returns the text that has not been passed on, without the lines of the earlier attempt. It prints
-// nothing.
+// nothing. It waits for a print that is under way, and must be called only once.
 func (l *Log) Finish() string {
 	close(l.stop)
 	<-l.stopped

@@ -34,7 +34,8 @@ type sourceFile struct {
 }
 
 // readConfiguration reads all Terraform and OpenTofu files below root, including tests and mocks, and collects their words. It decodes
-// escapes first, so that they cannot hide a name.
+// escapes first, so that they cannot hide a name. It also reads the files in hidden directories and those with endings such as .tfvars and
+// .tfstate. It fails if one cannot be read.
 func readConfiguration(root string) (*configuration, error) {
 	c := &configuration{words: map[string]bool{}}
 	return c, fsutil.Walk(root, func(name string, info fs.FileInfo) error {
@@ -69,7 +70,8 @@ func (c *configuration) mentions(name string) bool {
 }
 
 // mocks reports whether the module in dir has test files, and each of them mocks every configuration of the provider name. It is false if a
-// test file or a child module configures that provider itself, or if a relevant file cannot be parsed.
+// test file or a child module configures that provider itself, or if a relevant file cannot be parsed. It ignores the modules below
+// .terraform, and finds test files only in dir and dir/tests.
 //
 // Results do not depend on this, but memory does: Terraform never disconnects from an attached provider, so each configured process would
 // stay until the end.

@@ -46,7 +46,7 @@ type instance struct {
 }
 
 // startInstance starts a provider for a check or a recording, in o.Dir, with o.Scratch as its TMPDIR, and connects to it without TLS. The
-// end of ctx kills it.
+// end of ctx kills it. It sets GOGC and turns off the SDK's logs, unless o.Environ sets those variables.
 func startInstance(ctx context.Context, binary string, o Options) (*instance, error) {
 	cmd := exec.CommandContext(ctx, binary)
 	cmd.Dir = o.Dir
@@ -56,7 +56,7 @@ func startInstance(ctx context.Context, binary string, o Options) (*instance, er
 
 // connect starts the provider cmd, and connects to it over gRPC. With mutualTLS, the provider accepts no other client, as when Terraform
 // starts it. connect kills a provider that fails or does not listen on a Unix socket. It returns ErrKilled if the provider was killed or
-// timed out while starting.
+// timed out while starting. On Linux, the provider dies with this process. The caller must call the result's kill.
 func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 	dieWithParent(cmd)
 	p := &instance{}
@@ -88,7 +88,7 @@ func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 func service(protocol int) string { return fmt.Sprintf("/tfplugin%d.Provider/", protocol) }
 
 // prime sends the schema request that some providers need before any other, and discards the response. It sends nothing if the known schema
-// declares that request optional. If the request fails, it kills the process.
+// declares that request optional. If the request fails, it kills the process. It fails for a response with diagnostics too.
 func (p *instance) prime(ctx context.Context, known schema) error {
 	if known.isOptional() {
 		return nil

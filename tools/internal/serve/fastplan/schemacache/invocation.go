@@ -10,7 +10,8 @@ import (
 var knownFlags = []string{"-filter", "-json", "-junit-xml", "-no-color", "-no-tests", "-parallelism", "-var", "-var-file"}
 
 // checkInvocation returns why Terraform must start its providers itself, or nil. The proxies serve only `validate` and `test` with the
-// knownFlags, and only without TF_CLI_ARGS*, TF_LOG*, TF_REATTACH_PROVIDERS and a TF_CLI_CONFIG_FILE other than /dev/null.
+// knownFlags, and only without TF_CLI_ARGS*, TF_LOG*, TF_REATTACH_PROVIDERS and a TF_CLI_CONFIG_FILE other than /dev/null. A variable with
+// an empty value does not count, except for TF_CLI_CONFIG_FILE. args must not be empty.
 func checkInvocation(args, environ []string) error {
 	if args[0] != "validate" && args[0] != "test" {
 		return fmt.Errorf("the command is %s", args[0])
@@ -30,9 +31,10 @@ func checkInvocation(args, environ []string) error {
 	return nil
 }
 
-// mayAffectSchema reports whether an environment variable, given as NAME=VALUE, could change a provider's schema. It is false only for the
-// variables that Bazel, its shell wrapper and this helper set for tests. Any other could enable a provider's beta features, or supply a
-// default that makes a required argument optional.
+// mayAffectSchema reports whether an environment variable, given as NAME=VALUE, could change a provider's schema. It goes by the name
+// alone, whoever has set the variable. It is false only for the names and prefixes that Bazel, its shell wrapper and this helper use in
+// tests, such as TEST_*, TF_VAR_*, HOME and PATH, and so also for the user's own variables with such names. Any other could enable a
+// provider's beta features, or supply a default that makes a required argument optional.
 func mayAffectSchema(variable string) bool {
 	return !hasPrefix(variable,
 		"BAZEL_", "GTEST_", "GUNIT_", "RUNFILES_", "TEST_", "TESTBRIDGE_", "XML_OUTPUT_FILE=", "EXPERIMENTAL_SPLIT_XML_GENERATION=",

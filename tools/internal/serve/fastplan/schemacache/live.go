@@ -64,7 +64,8 @@ func (l *Live) Add(ctx context.Context, packages map[string]string) error {
 }
 
 // Serve reduces the schema of each proxy to the given resource and data source types, and starts listening on a Unix socket for each. It
-// sets l.Reattach and l.Offered.
+// sets l.Reattach and l.Offered. The other types are discarded, so a second call cannot add one. The sockets are in a new directory below
+// Scratch. After an error, the caller must still call Close.
 func (l *Live) Serve(types []string) error {
 	sockets, err := os.MkdirTemp(l.options.Scratch, "")
 	if err != nil {
@@ -87,14 +88,15 @@ func (l *Live) Serve(types []string) error {
 }
 
 // Release ends the provider processes after a command, since Terraform never disconnects from them. The proxies keep serving their schemas,
-// which is all that `show` needs, and start a new process if a call requires one.
+// which is all that `show` needs, and start a new process if a call requires one. It waits for the processes, and writes the stack traces
+// of those that crashed to the log.
 func (l *Live) Release() {
 	for _, p := range l.proxies {
 		p.release(l.options.Log)
 	}
 }
 
-// Close ends the proxies and their processes, and waits for them.
+// Close ends the proxies and their processes, and waits for them. It writes the stack traces of those that crashed to the log.
 func (l *Live) Close() {
 	for _, p := range l.proxies {
 		p.close(l.options.Log)
@@ -102,7 +104,8 @@ func (l *Live) Close() {
 }
 
 // startLiveProxy starts the provider in dir, and returns a proxy with its whole schema, which does not listen yet. For the providers in
-// staticSchemas, it turns off the SDK's logs by default.
+// staticSchemas, it turns off the SDK's logs by default. It returns ErrUnsuitable as findIn does, and kills the process if it cannot get
+// the schema. The schema may be one that another root module has shared; see currentSchema.
 func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*proxy, error) {
 	binary, err := findIn(dir, ".", source)
 	if err != nil {
@@ -146,7 +149,8 @@ var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}
 
 // currentSchema returns the schema of the new process p. Usually it requests that from p. For the providers in staticSchemas, the root
 // modules of one run share the response through a file in o.Shared, if they have the same binary and the same environment apart from
-// perRoot and awsIdentity.
+// perRoot and awsIdentity. The first root module writes that file, and the others wait for it. A process that gets a shared schema is still
+// sent the request if it needs one; see prime.
 func currentSchema(ctx context.Context, p *instance, source, binary string, o LiveOptions) (schema, error) {
 	if o.Shared == "" || !slices.Contains(staticSchemas, path.Base(source)) {
 		return p.schema(ctx)

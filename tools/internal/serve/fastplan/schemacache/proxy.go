@@ -86,7 +86,7 @@ type reattachConfig struct {
 }
 
 // serve starts the proxy's gRPC server on a Unix socket in the background, and returns its entry for TF_REATTACH_PROVIDERS. The socket's
-// directory must be private.
+// directory must be private. It fails only if it cannot listen.
 func (p *proxy) serve(socket string) (reattachConfig, error) {
 	config := reattachConfig{Protocol: "grpc", ProtocolVersion: p.protocol, Pid: os.Getpid(), Test: true}
 	config.Addr.Network = "unix"
@@ -102,7 +102,8 @@ func (p *proxy) serve(socket string) (reattachConfig, error) {
 	return config, nil
 }
 
-// close stops the server, if it has started, and ends all provider processes.
+// close stops the server, if it has started, and ends all provider processes. It waits for the running calls and the processes, and writes
+// the stack traces of those that crashed to log.
 func (p *proxy) close(log io.Writer) {
 	if p.server != nil {
 		p.server.Stop()
@@ -110,8 +111,8 @@ func (p *proxy) close(log io.Writer) {
 	p.release(log)
 }
 
-// release ends all provider processes of the proxy, and writes the stack traces of those that crashed to log. The proxy keeps serving, and
-// starts a new process when a call needs one.
+// release ends all provider processes of the proxy, waits for them, and writes the stack traces of those that crashed to log. The proxy
+// keeps serving, and starts a new process when a call needs one.
 func (p *proxy) release(log io.Writer) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -136,6 +137,9 @@ func (p *proxy) release(log io.Writer) {
 // handle serves one gRPC call of Terraform. It answers requests for schemas from p.schema, and forwards the provider's other methods to the
 // process that route selects. It forwards a request to stop only to a process that already runs. It keeps go-plugin's output stream open
 // and silent, and refuses its other services.
+//
+// It starts the selected process if necessary, and answers Unavailable if that fails. Before a connection uses a process of its own, it
+// waits for the shared calls that are still running there. If p.schema has no identities, it forwards that request too.
 func (p *proxy) handle(_ any, stream grpc.ServerStream) error {
 	fullMethod, _ := grpc.MethodFromServerStream(stream)
 	method, isProvider := strings.CutPrefix(fullMethod, service(p.protocol))
@@ -181,7 +185,7 @@ func (p *proxy) running(connection *stats.ConnTagInfo) *instance {
 
 // route returns the worker for a call. A connection that has its own worker keeps it. Otherwise a stateless method goes to the shared
 // worker, and the caller must call sharedCalls.Done. Any other method makes the shared worker this connection's own, so the other
-// connections get a new one.
+// connections get a new one. route starts no process.
 func (p *proxy) route(connection *stats.ConnTagInfo, method string) (w *worker, isShared bool) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

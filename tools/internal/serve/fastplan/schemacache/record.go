@@ -29,8 +29,8 @@ const recordTimeout = 5 * time.Minute
 var ErrUnsuitable = errors.New("the schema cache does not apply")
 
 // Record starts a provider in an empty directory and environment, and returns its schema as the content of a schema file. source is
-// host/namespace/type, below the unpacked mirror pluginDir. Record returns ErrUnsuitable if the binary is smaller than minBinarySize, and
-// ErrKilled if the provider is killed or needs over five minutes.
+// host/namespace/type, below the unpacked mirror pluginDir. Record returns ErrUnsuitable if the binary is smaller than minBinarySize or
+// findIn refuses it, and ErrKilled if the provider is killed or needs over five minutes. It ends the provider, and removes that directory.
 func Record(ctx context.Context, pluginDir, source string, minBinarySize int64) ([]byte, error) {
 	binary, err := findBinary(pluginDir, source)
 	if err != nil {
@@ -83,7 +83,7 @@ func findBinary(pluginDir, source string) (string, error) {
 const platform = runtime.GOOS + "_" + runtime.GOARCH
 
 // findIn returns the absolute path of the provider's binary in the directories below top that match pattern. It returns ErrUnsuitable on
-// Windows, unless there is exactly one such binary, and if Terraform would not accept its name.
+// Windows, if there is no such binary or more than one, and if Terraform would not accept its name.
 func findIn(top, pattern, source string) (string, error) {
 	if runtime.GOOS == "windows" {
 		return "", fmt.Errorf("%w: providers do not use Unix sockets on Windows", ErrUnsuitable)

@@ -59,7 +59,7 @@ func (s schema) isOptional() bool {
 }
 
 // trim returns the schema with an empty block for each resource and data source type for which isUsed is false. The names of those types
-// remain, for "Did you mean" suggestions.
+// remain, for "Did you mean" suggestions. All other parts stay, including the identities.
 func (s schema) trim(isUsed func(name string) bool) (schema, error) {
 	all, err := fields(s.provider)
 	empty := appendField(nil, schemaBlock, nil)
@@ -76,7 +76,8 @@ func (s schema) trim(isUsed func(name string) bool) (schema, error) {
 }
 
 // keep returns the schema without the resource, data source, list and identity types that are not in types. Unlike after trim, Terraform
-// then refuses another type instead of reading it with a wrong schema. found has those of types that the provider offers.
+// then refuses another type instead of reading it with a wrong schema. found has those of types that the provider offers. A name is in
+// found once for each kind of type that has it.
 func (s schema) keep(types []string) (kept schema, found []string, err error) {
 	if kept.provider, found, err = keepEntries(s.provider, types, responseResources, responseDataSources, responseLists); err != nil {
 		return kept, nil, err

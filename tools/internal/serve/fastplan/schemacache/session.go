@@ -34,8 +34,9 @@ type Session struct {
 	attached map[string]reattachConfig
 }
 
-// Start starts a proxy for each provider that has a recording in o.Schemas and suits the command, and logs why any other is not used. It
-// cannot fail, because Terraform starts all other providers itself. The caller must close the session.
+// Start starts a proxy for each provider that has a recording in o.Schemas and suits the command, and logs for each recording whether it is
+// used, or why not. It logs nothing with -json, or if there is no recording. It cannot fail, because Terraform starts all other providers
+// itself. The caller must close the session.
 func Start(ctx context.Context, o Options) *Session {
 	s := &Session{options: o, attached: map[string]reattachConfig{}}
 	sources, _ := fs.Glob(os.DirFS(o.Schemas), "*/*/*") // the pattern is valid
@@ -65,7 +66,7 @@ func (s *Session) Environ() []string {
 	return slices.Concat([]string{"GOGC=400"}, s.options.Environ, []string{"TF_REATTACH_PROVIDERS=" + string(text)})
 }
 
-// Close stops the proxies, ends the provider processes, and waits for them.
+// Close stops the proxies, ends the provider processes, and waits for them. It writes the stack traces of those that crashed to the log.
 func (s *Session) Close() {
 	for _, p := range s.proxies {
 		p.close(s.options.Log)
@@ -82,7 +83,8 @@ func (s *Session) report(decision string) {
 
 // attach starts a provider and its proxy, which serves the recorded schema with the types that c does not mention emptied. If a variable
 // may affect the schema, it requests the schema from the provider instead. For `test`, it returns an error unless every test file mocks the
-// provider, and the configuration cannot run commands.
+// provider, and the configuration cannot run commands. On success, it adds the proxy to the session, and logs that. After an error, it ends
+// the provider. The variables in Inert do not count as affecting the schema.
 func (s *Session) attach(ctx context.Context, source string, c *configuration) (err error) {
 	o := s.options
 	if o.Args[0] == "test" && !c.mocks(o.Dir, path.Base(source)) {
@@ -127,7 +129,7 @@ func (s *Session) attach(ctx context.Context, source string, c *configuration) (
 }
 
 // openRecording reads a provider's recorded schema. It also returns a function that starts and primes a process of that provider, but does
-// not call it.
+// not call it. It fails if the provider's binary is not found, or the recording is missing or invalid.
 func openRecording(ctx context.Context, source string, o Options) (recorded schema, start func() (*instance, error), err error) {
 	binary, err := findBinary(o.PluginDir, source)
 	if err != nil {

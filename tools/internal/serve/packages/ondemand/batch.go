@@ -33,7 +33,7 @@ func (f *Fetcher) Expect(forecast Forecast) {
 
 // fetchMissing has Bazel fetch the missing repositories. The first call after Expect fetches the forecast in the same command. If that
 // command has failed for one of the missing repositories, fetchMissing returns its error without a retry, so that a silent server is
-// awaited only once.
+// awaited only once. It prints Bazel's output only with an error. It may overwrite the elements of missing.
 func (f *Fetcher) fetchMissing(ctx context.Context, missing []repository, expected repositoriesFunc, out *printer.Printer) error {
 	if b := f.batch; b != nil {
 		b.once.Do(func() { b.result = f.start(ctx, withForecast(missing, expected(b.forecast())), out) })

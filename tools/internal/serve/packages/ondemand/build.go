@@ -25,7 +25,8 @@ func (f *Fetcher) build(ctx context.Context, labels []string, out *printer.Print
 	return f.run(ctx, "build", slices.Concat([]string{"--nobuild"}, f.BuildFlags, labels), out)
 }
 
-// refetch runs `bazel fetch --force`, so that Bazel downloads the archives of repositories again that it already has.
+// refetch runs `bazel fetch --force`, so that Bazel downloads the archives of repositories again that it already has. It discards Bazel's
+// output.
 func (f *Fetcher) refetch(ctx context.Context, all []repository, out *printer.Printer) error {
 	args := []string{"--force"}
 	for _, r := range all {
@@ -47,7 +48,7 @@ func (f *Fetcher) run(ctx context.Context, name string, args []string, out *prin
 }
 
 // runIn runs one Bazel command with --keep_going in the given lock file mode, and returns both of its streams without printing them. If
-// Bazel is not on PATH, the error says how to install it.
+// Bazel is not on PATH, the error says how to install it. It waits if another command has Bazel's server, and tells the user so.
 func (f *Fetcher) runIn(ctx context.Context, lockfileMode, name string, args []string, out *printer.Printer) (string, error) {
 	const showCauses = "--ui_event_filters=+debug,+warning" // .bazelrc may hide them, and the user's flags do not reach this command
 	cmd := f.command(ctx, nil, name, slices.Concat([]string{"--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}, args)...)
@@ -81,8 +82,8 @@ func (f *Fetcher) external() string {
 	return cmp.Or(f.External, dir)
 }
 
-// findExternal runs `bazel info output_base`, and remembers the answer for external. It returns false if Bazel fails, and also, without
-// starting Bazel, if the directory is known already.
+// findExternal runs `bazel info output_base`, and remembers the answer for external, in all fetchers of this workspace. It returns false if
+// Bazel fails, and also, without starting Bazel, if the directory is known already.
 func (f *Fetcher) findExternal(ctx context.Context, startup []string) bool {
 	if f.external() != "" {
 		return false
@@ -96,7 +97,8 @@ func (f *Fetcher) findExternal(ctx context.Context, startup []string) bool {
 }
 
 // IsBusy reports whether another command is using Bazel's server. It runs `bazel --noblock_for_lock version`, which may start a server. It
-// returns false without that for a nil fetcher, and if f.External shows that no server is running.
+// returns false without that for a nil fetcher, and if f.External shows that no server is running. Any other failure of Bazel also gives
+// false.
 func (f *Fetcher) IsBusy(ctx context.Context) bool {
 	if f == nil || f.External != "" && !fsutil.Exists(filepath.Join(filepath.Dir(f.External), "server", "server.pid.txt")) {
 		return false

@@ -101,8 +101,8 @@ func (o Origin) runner(output string) (*bazel.Runner, error) {
 }
 
 // Open returns the fetcher for the index of a mirror, whose content is text. It returns nil if the index defers no package. Otherwise it
-// clears mirror.Omitted, and appends the deferred providers and modules to mirror. Their stamps and archives need not exist yet. It fails
-// unless `bazel run` has started with_mirror.
+// clears mirror.Omitted, and appends the deferred providers and modules to mirror. Their stamps and archives need not exist yet. For such
+// an index, it fails unless `bazel run` has started with_mirror, and Bazel's client is found. It also fails for invalid JSON.
 func Open(indexFile string, text []byte, mirror *stage.Mirror, origin Origin) (*Fetcher, error) {
 	var index struct{ Deferred *deferred }
 	if err := json.Unmarshal(text, &index); err != nil || index.Deferred == nil {
@@ -211,7 +211,8 @@ func (f *Fetcher) repositoriesOf(modules []stage.RemoteModule, packages []stage.
 }
 
 // Module has Bazel fetch a module if necessary, and returns m with the path and the facts of its archive. That archive may differ from the
-// one that the lock file names, but has the same files.
+// one that the lock file names, but has the same files. It may wait for other fetches, and fails if another Bazel command removes the
+// repository meanwhile.
 func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error) {
 	if err := f.fetch(ctx, []repository{f.ofModule(m)}, f.repositoriesOf, out); err != nil {
 		return m, err
@@ -248,9 +249,10 @@ func (f *Fetcher) ofModule(m stage.RemoteModule) repository {
 	return r
 }
 
-// fetch has Bazel fetch those of the needed repositories that are not current. Unless all are settled, it first takes a file lock, and
-// checks them again, so that parallel units share one fetch. Instead of starting Bazel, it returns f.stale if that is set. An impatient
-// fetcher returns ErrBusy if another command is using Bazel's server.
+// fetch has Bazel fetch those of the needed repositories that are not current. Unless all are settled, it first waits for a file lock, with
+// a note after one second, and checks them again, so that parallel units share one fetch. Instead of starting Bazel, it returns f.stale if
+// that is set. An impatient fetcher returns ErrBusy if another command is using Bazel's server. Bazel may fetch the forecast of Expect in
+// the same command.
 func (f *Fetcher) fetch(ctx context.Context, needed []repository, expected repositoriesFunc, out *printer.Printer) error {
 	if needed = slices.DeleteFunc(slices.Clone(needed), isSettled); len(needed) == 0 { // the holder of the file lock may wait for a build
 		return nil
@@ -281,9 +283,11 @@ type result struct {
 	report func() error // shows Bazel's output only after a failure, because Terragrunt labels each line as an error
 }
 
-// start runs one Bazel command that fetches the missing repositories, and waits for it. A repository has failed if it is not current
-// afterwards, whatever Bazel's exit code was. The result's report then prints Bazel's output, and returns an error with the reason for the
-// first failure.
+// start runs one Bazel command that fetches the missing repositories, and waits for it. It first prints a note with their names. Afterwards
+// it calls share, which links the fetched archives to those in the repository cache. It may also run `bazel info` to find them. A
+// repository has failed if it is not current afterwards, whatever Bazel's exit code was. The result's report then prints Bazel's output,
+// and returns an error with the reason for the first failure. Without a failure, or after an interruption, report prints nothing, and
+// returns only the error of ctx.
 func (f *Fetcher) start(ctx context.Context, missing []repository, out *printer.Printer) result {
 	labels := xslices.Map(missing, func(r repository) string { return "@@" + r.name + "//:" + cmp.Or(r.target, "package") })
 	debuglog.Print("Bazel is needed", "because", "no repository cache has the archives of "+strings.Join(namesOf(missing), ", "))

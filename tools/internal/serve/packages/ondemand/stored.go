@@ -65,7 +65,8 @@ func lacksArchive(err error) bool {
 
 // unpack calls fill, which unpacks archives into the store. If an archive is missing or damaged, unpack has Bazel fetch the needed
 // repositories, and calls fill again with their files. It forces a new download for a repository that Bazel had before, but whose archive
-// is not in a cache. If an archive is still unusable, the error advises `bazel fetch --force`.
+// is not in a cache. That repairs the cache, so it happens even if the repository's own file has served, and its failure is ignored. If an
+// archive is still unusable, the error advises `bazel fetch --force`.
 func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Printer, fill func(*store.Store) error) error {
 	if err := fill(s.Store); !lacksArchive(err) {
 		return err
@@ -103,7 +104,7 @@ func (s Stored) unpack(ctx context.Context, needed []repository, out *printer.Pr
 }
 
 // fillFromRepositories calls fill with a store that first looks for archives in the needed repositories of Bazel's output base. Bazel may
-// have no repository cache, or one that we do not know.
+// have no repository cache, or one that we do not know. It links to those archives from a temporary directory, which it removes afterwards.
 func (s Stored) fillFromRepositories(needed []repository, fill func(*store.Store) error) error {
 	links, err := fsutil.ScratchDir("archives")
 	if err != nil {
@@ -153,7 +154,8 @@ func (s Stored) ofZip(title, name, sha256 string, isStored func() bool) reposito
 }
 
 // share replaces the archive in each fetched repository with a hard link to the same archive in the repository cache. Otherwise a download
-// would take its space twice. It leaves modules alone, and does not wait for a busy Bazel to tell its output base.
+// would take its space twice. It skips modules, and the repositories that Bazel has unpacked itself. If the output base is unknown, it runs
+// `bazel info`, but does not wait for a busy Bazel. It ignores failures.
 func (f *Fetcher) share(ctx context.Context, fetched []repository) {
 	fetched = slices.DeleteFunc(slices.Clone(fetched), func(r repository) bool { return r.share == nil })
 	if len(fetched) > 0 {

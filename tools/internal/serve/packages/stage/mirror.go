@@ -124,7 +124,8 @@ type Refusal struct {
 	Reason        string `json:"reason"`
 }
 
-// Versions returns the versions of a provider that have a package, fetched or not, in ascending order.
+// Versions returns the versions of a provider that have a package, fetched or not, in ascending order. It skips a version that it cannot
+// parse.
 func (m Mirror) Versions(a provider.Address) (available []provider.Version) {
 	for _, pkg := range m.Packages {
 		if v, err := provider.ParseVersion(pkg.Version); err == nil && pkg.Source == a.String() {
@@ -148,7 +149,8 @@ func (m Mirror) Distrusted(a provider.Address) (refusals []Refusal) {
 
 // Concerns reports whether the refused package might have been selected instead of chosen, for a module with the constraint c. A refused
 // version must satisfy c and be newer than chosen. For a refused constraint, some version newer than chosen must be able to satisfy both
-// constraints. A constraint that no published version satisfies matters only if nothing was chosen.
+// constraints. A constraint that no published version satisfies matters only if nothing was chosen. If the combined constraints cannot be
+// parsed, the result is true. A refused version that cannot be parsed gives false.
 func (r Refusal) Concerns(c provider.Constraint, chosen provider.Version) bool {
 	if r.Version != "" {
 		v, err := provider.ParseVersion(r.Version)

@@ -17,7 +17,8 @@ import (
 var ErrPlatform = errors.New("platform mismatch")
 
 // CheckPlatform returns ErrPlatform if program is built for another platform than the packages in the unpacked mirror. The program may be a
-// script, so CheckPlatform runs its `version -json` in dir. An empty mirror passes, and so does a program that does not answer.
+// script, so CheckPlatform runs its `version -json` in dir. An empty mirror passes, and so does a program that does not answer. It compares
+// only the platform of the mirror's first package.
 func CheckPlatform(ctx context.Context, tool, program, dir, mirror string) error {
 	packages, _ := fs.Glob(os.DirFS(mirror), "*/*/*/*/*_*") // the pattern is valid
 	if len(packages) == 0 {

@@ -30,7 +30,8 @@ func (u Used) AddModule(source, version string, tool provider.Tool) {
 	}
 }
 
-// AddInstalled adds the installed modules of a configuration, except those that only its tests call.
+// AddInstalled adds the installed modules of a configuration, except those that only its tests call. It recognizes those by the prefix
+// "test." of their keys.
 func (u Used) AddInstalled(records []config.ModuleEntry, tool provider.Tool) {
 	for _, r := range records {
 		if !strings.HasPrefix(r.Key, "test.") {

@@ -66,7 +66,8 @@ func (a Archives) Touch(checksums ...string) {
 }
 
 // Share replaces file with a hard link to an archive with the checksum sha256, after verifying that archive. It leaves file alone if no
-// intact archive is on the same file system. Unlike a symbolic link, a hard link keeps working after the cache is pruned.
+// intact archive is on the same file system. Unlike a symbolic link, a hard link keeps working after the cache is pruned. It reports no
+// error, and stops at the first intact archive that it can link.
 func (a Archives) Share(ctx context.Context, file, sha256 string) {
 	link := file + ".link"
 	defer os.Remove(link)
@@ -121,8 +122,9 @@ func (a Archives) howToRefill() string {
 		shell.Word(a[1]), hub.Label("bundle"))
 }
 
-// CopyVerified copies an archive to the new file to, and returns ErrMismatch unless the copied bytes have the checksum sha256. Another job
-// may write to a shared cache, so only the copy is known to be intact. After an error, the caller has to remove the copy.
+// CopyVerified copies an archive to the new file to, and returns ErrMismatch unless the copied bytes have the checksum sha256. It creates
+// the directories above to, gives the copy the mode 0644, and fails if to exists. Another job may write to a shared cache, so only the copy
+// is known to be intact. After an error, the caller has to remove the copy.
 func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -134,7 +136,8 @@ func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	return errors.Join(verify(ctx, out, from, sha256), out.Chmod(0o644), out.Close()) // whatever the umask is
 }
 
-// verify copies the file from to out, and returns ErrMismatch unless its bytes have the checksum sha256.
+// verify copies the file from to out, and returns ErrMismatch unless its bytes have the checksum sha256. out gets the bytes even then. The
+// end of ctx stops the copy.
 func verify(ctx context.Context, out io.Writer, from, sha256 string) error {
 	sum, _, err := checkpoint.Copy(ctx, out, from)
 	if err != nil {

@@ -57,7 +57,7 @@ func (s entryStamp) write(dir string) error {
 	return fsutil.Write(filepath.Join(dir, stampName), text, 0o644)
 }
 
-// readStamp returns the entry's package.json. It returns the zero value if that is missing, or is not a regular file.
+// readStamp returns the entry's package.json. It returns the zero value if that is missing or no JSON, or is not a regular file.
 func (e entry) readStamp() (s entryStamp) {
 	if file := filepath.Join(e.dir, stampName); fsutil.IsRegular(file) { // a link would lead the wrapper to other files
 		fsutil.LoadJSON(file, &s)
@@ -103,6 +103,8 @@ func (e entry) newLock() *flock.Flock {
 
 // fillAll unpacks or marks, in parallel, the entries that are not ready. It begins with the largest archive, so that the others are
 // unpacked beside it. Before it unpacks the first, it evicts unused entries. In an exported store, it only checks the sizes of the files.
+// It waits for each entry's file lock, and returns the first error, with advice, after all entries have been tried. It reorders and
+// overwrites the elements of entries.
 func (s *Store) fillAll(ctx context.Context, entries []entry) error {
 	if s.Exported != nil {
 		return s.Exported.check(entries...)
@@ -136,9 +138,9 @@ func inParallel(entries []entry, visit func(entry) error) error {
 	return group.Wait()
 }
 
-// fill takes the file lock of an entry. If the entry is intact by then, as after a parallel command, fill only marks it as used, even if it
-// could not take the lock. Otherwise it calls makeRoom, and unpacks the entry. After any failure but an interruption, it deletes the
-// entry's old files.
+// fill creates the store's directory, and waits for the file lock of an entry. If the entry is intact by then, as after a parallel command,
+// fill only marks it as used, even if it could not take the lock. Otherwise it calls makeRoom, and unpacks the entry. If locking or
+// unpacking fails, except by an interruption, it deletes the entry's old files.
 func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	if err := os.MkdirAll(s.Dir, 0o755); err != nil {
 		return err
@@ -177,8 +179,8 @@ func (s *Store) fillFromAny(ctx context.Context, e entry) error {
 }
 
 // fillFrom verifies an archive, unpacks it into the directory KEY.next, adds the stamp, and then puts the result in the entry's place.
-// Until then the old files stay, because a running apply may need them. KEY.next is a fixed name, so that the next command removes what a
-// killed one has left.
+// Until then the old files stay, because a running apply may need them. Afterwards they are deleted. KEY.next is a fixed name, so that the
+// next command removes what a killed one has left.
 func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	scratch := e.dir + scratchSuffix
 	if err := discard(scratch); err != nil {

@@ -48,6 +48,7 @@ func unusedFor(dir string) time.Duration {
 
 // Keep returns the guard that protects the store entry which contains file, for as long as an apply runs. For a file outside the store, it
 // returns the zero value. If the entry was last marked over an hour ago, Keep marks it, and waits at most ten seconds for its file lock.
+// Without that lock, it returns the guard all the same.
 //
 // Keep needs no Store, because a directory stays linked to an entry when Bazel's own repositories serve its next command. The guard's Turn
 // is empty: after the mark, no eviction can be under way.
@@ -81,7 +82,8 @@ func entryOf(file string) (_ entry, isInStore bool) {
 }
 
 // evict deletes the directories of the store that have not been used for 30 days. It spares the needed entries, those of a running apply,
-// and those whose file lock is held. It ignores errors.
+// and those whose file lock is held. It also deletes scratch directories of that age, and an evicted entry's mark, but never a file
+// KEY.lock, which it may even create. It ignores errors.
 //
 // A command takes the file lock before it uses such an old entry, so it either marks the entry first, or unpacks it again.
 func (s *Store) evict(needed []entry) {

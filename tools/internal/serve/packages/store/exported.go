@@ -33,7 +33,8 @@ type Contents struct {
 }
 
 // Export verifies and unpacks Terraform, the packages of a mirror and further programs into the new directory s.Dir. It returns the sizes
-// of their files. archives has the paths of the archives by SHA-256.
+// of their files. archives has the paths of the archives by SHA-256. If an archive is missing or damaged, the error names the package, and
+// the other entries stay in s.Dir. It skips the further programs that are unavailable.
 func (s *Store) Export(ctx context.Context, archives map[string]string, mirror stage.Mirror, further ...stage.Program) (Exported, error) {
 	exported := Exported{}
 	var mutex sync.Mutex
@@ -76,7 +77,8 @@ func (e entry) export(ctx context.Context, archives map[string]string) (Contents
 	return contents, err
 }
 
-// check returns ErrIncomplete for the first entry that lacks a file, or has it with another size.
+// check returns ErrIncomplete for the first entry that lacks a file, or has it with another size. It also fails for an entry that x does
+// not list, and so for any entry if x is nil.
 func (x Exported) check(entries ...entry) error {
 	for _, e := range entries {
 		if err := x[filepath.Base(e.dir)].compare(e.dir); err != nil {

@@ -64,7 +64,8 @@ func newOnePass(ctx context.Context, file *os.File) (*onePass, error) {
 func (p *onePass) tailStart() int64 { return p.size - int64(len(p.tail)) }
 
 // ReadAt serves an offset in the tail from memory. Before the tail, it reads forward and hashes every byte up to the end of buffer, and
-// returns errOutOfOrder for an offset that it has passed. It is not safe for parallel calls.
+// returns errOutOfOrder for an offset that it has passed. It is not safe for parallel calls. After the context has ended, it returns only
+// its cause.
 func (p *onePass) ReadAt(buffer []byte, offset int64) (int, error) {
 	switch {
 	case p.ctx.Err() != nil:

@@ -71,7 +71,8 @@ func (s *Store) PathOf(p stage.Program) string {
 	return filepath.Join(s.programEntry(p).dir, filesName, p.File)
 }
 
-// FurtherProgram verifies and unpacks a locked program, such as another version of Terraform, unless the store has it intact.
+// FurtherProgram verifies and unpacks a locked program, such as another version of Terraform, unless the store has it intact. Like
+// Packages, it downloads nothing, and may wait for a file lock, mark the entry as used, and evict others.
 func (s *Store) FurtherProgram(ctx context.Context, p stage.Program, _ *printer.Printer) error {
 	return s.fillAll(ctx, []entry{s.programEntry(p)})
 }
@@ -80,13 +81,16 @@ func (s *Store) FurtherProgram(ctx context.Context, p stage.Program, _ *printer.
 func (s *Store) Stamp(p stage.Package) string { return filepath.Join(s.packageEntry(p).dir, stampName) }
 
 // Packages verifies and unpacks the providers, and the default version of Terraform if one is locked, in parallel. It omits what the store
-// has intact. It downloads nothing, and returns ErrMissing or ErrMismatch for an unusable archive.
+// has intact. It downloads nothing, and returns ErrMissing or ErrMismatch for an unusable archive. It may wait for file locks, marks the
+// entries as used, and evicts unused ones before it unpacks any. In an exported store, it only checks the sizes of the files.
 func (s *Store) Packages(ctx context.Context, packages []stage.Package, _ *printer.Printer) error {
 	return s.fillAll(ctx, s.withTool(packages))
 }
 
 // Module verifies a module's archive and copies it into the store, unless the store has it intact. It returns m with the path and the facts
-// of that copy. The archive may be the server's or the one that the helper has packed, which have the same files.
+// of that copy. The archive may be the server's or the one that the helper has packed, which have the same files. It downloads nothing, and
+// returns ErrMissing or ErrMismatch for an unusable archive. Like Packages, it may wait for a file lock, mark the entry as used, and evict
+// others. In an exported store, it writes nothing, and hashes the archive each time.
 func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ *printer.Printer) (stage.RemoteModule, error) {
 	e := s.moduleEntry(m)
 	if err := s.fillAll(ctx, []entry{e}); err != nil {
@@ -124,9 +128,9 @@ func (s *Store) IsDueBehind(providersDir string, p stage.Package) bool {
 	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !s.isReady(e)
 }
 
-// CheckArchives returns ErrMissing or ErrMismatch for each package of the mirror, and each program, whose archive is missing or damaged. It
-// accepts an archive unread if it has the size that sizes records for its SHA-256. A job needs few of the archives, so their checksums are
-// left to the command that unpacks them.
+// CheckArchives returns ErrMissing or ErrMismatch for each package of the mirror, and each available program, including the default version
+// of Terraform, whose archive is missing or damaged. It accepts an archive unread if it has the size that sizes records for its SHA-256. A
+// job needs few of the archives, so their checksums are left to the command that unpacks them.
 //
 // An exported store has no archives. There, it returns ErrIncomplete for a file that is missing or has another size, and for a program that
 // cannot run.
@@ -206,7 +210,7 @@ func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
 }
 
 // unzip unpacks a verified archive into dir, and returns its h1: checksum if the program is a provider, or else "". If the fast extraction
-// fails for another reason than the disk, it tries unzipUnusual.
+// fails for another reason than the disk, it tries unzipUnusual. It creates the directories above dir.
 func unzip(ctx context.Context, program, archive, dir string) (h1 string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", err
@@ -233,7 +237,8 @@ func unzipUnusual(ctx context.Context, program, archive, dir string) (provider.H
 }
 
 // moduleEntry returns the entry of a module. That entry keeps the archive itself, of which each call unpacks its own copy. Filling it first
-// compares the archive's files with the content hash, since that hash may be all that the check of the lock file has confirmed.
+// compares the archive's files with the content hash, since that hash may be all that the check of the lock file has confirmed. Either
+// archive of packings can fill it.
 func (s *Store) moduleEntry(m stage.RemoteModule) entry {
 	facts := packings(m.Package)
 	return entry{

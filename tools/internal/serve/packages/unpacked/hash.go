@@ -12,7 +12,8 @@ import (
 )
 
 // Hash returns the h1: checksum of the package, and fails if it has changed since Bazel unpacked it. It returns p.KnownHash if that is set.
-// Hashing a large provider takes seconds, so Hash keeps its result in the user's cache for as long as the files keep their Identity.
+// Hashing a large provider takes seconds, so Hash keeps its result in the user's cache for as long as the files keep their Identity. If
+// that cache is unavailable, it hashes the files each time.
 func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	if p.KnownHash != (provider.Hash{}) {
 		return p.KnownHash, nil
@@ -26,7 +27,7 @@ func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 }
 
 // Extract unpacks an archive into dir with fetch.Extract. For a provider, it saves the h1: checksum in the user's cache, so that the first
-// Package.Hash need not read the files again.
+// Package.Hash need not read the files again. A failure to save it is no error.
 func Extract(program, archive, dir string) error {
 	hash, err := fetch.Extract(program, archive, dir)
 	if err != nil || !strings.HasPrefix(program, "terraform-provider-") {
@@ -39,7 +40,8 @@ func Extract(program, archive, dir string) error {
 }
 
 // notePath returns the path of the file in the user's cache that keeps the h1: checksum of dir. Its name depends on the identity of the
-// files, so it holds only for the very files that were unpacked, also after Bazel has moved the repository into its cache.
+// files, so it holds only for the very files that were unpacked, also after Bazel has moved the repository into its cache. It creates that
+// file's directory, and fails if it cannot, or if dir cannot be read.
 //
 // The file is not in the repository, because there it would travel with a vendored or restored copy.
 func notePath(repository, dir string) (string, error) {
@@ -52,7 +54,8 @@ func notePath(repository, dir string) (string, error) {
 	return filepath.Join(notes, digest.Of(files, behindLinks, digest.Stat(filepath.Join(repository, fetch.ArchiveTail)))), err
 }
 
-// HashOnce returns the hash that the file note has. If there is none, it calls compute and saves the result there, as fsutil.Once does.
+// HashOnce returns the hash that the file note has. If there is none, it calls compute and saves the result there, as fsutil.Once does. So
+// it waits while another process computes the same note. It fails if the saved text is no hash.
 func HashOnce(note string, compute func() (provider.Hash, error)) (provider.Hash, error) {
 	text, err := fsutil.Once(note, func() ([]byte, error) {
 		hash, err := compute()

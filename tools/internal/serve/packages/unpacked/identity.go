@@ -8,8 +8,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Identity returns a digest that holds only for the very files at or below a path. It stays when a directory above them is moved.
-// A copy has another one, so what a CI job restores cannot pass for what was verified. Links are not followed.
+// Identity returns a digest that holds only for the very files at or below a path. It stays when a directory above them is moved. A copy
+// has another one, so what a CI job restores cannot pass for what was verified. Links are not followed. It reads no contents, and ignores
+// directories themselves, so an empty one makes no difference. It fails if the path is missing.
 func Identity(path string) (string, error) {
 	files := map[string]string{}
 	err := filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {

@@ -54,7 +54,9 @@ func (p Package) In(dir string) string {
 }
 
 // LinkInto puts a symbolic link to the package into with_mirror's own plugin cache, in place of whatever a restored cache has there.
-// Otherwise parallel inits would race to install it. It is no error if the link cannot be created.
+// Otherwise parallel inits would race to install it. It creates the directories above the link, and waits for other commands there. A link
+// that is already right stays. It fails if it cannot create those directories or delete what is in the way, but not if the link itself
+// cannot be created.
 func (p Package) LinkInto(ctx context.Context, cache string) error {
 	link := p.In(cache)
 	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
@@ -73,7 +75,8 @@ func (p Package) LinkInto(ctx context.Context, cache string) error {
 	return nil
 }
 
-// ZipHash returns the zh: checksum of the archive that Bazel has verified, as the stamp records it.
+// ZipHash returns the zh: checksum of the archive that Bazel has verified, as the stamp records it. A missing or damaged stamp is no error,
+// and counts as one with an empty SHA-256.
 func (p Package) ZipHash() provider.Hash {
 	var stamp struct{ SHA256 string }
 	fsutil.LoadJSON(p.Stamp, &stamp)

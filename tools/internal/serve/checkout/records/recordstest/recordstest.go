@@ -27,7 +27,8 @@ func Write(t testing.TB, dir string, blocks ...tfversions.Block) {
 	WriteFile(t, dir, tfversions.File{".": {Blocks: blocks}})
 }
 
-// WriteFile writes a file with any records, and gives them ids.
+// WriteFile writes dir/locked.tfversions with any records, and first sets the ID of each record in file. It ends the test if it cannot
+// write.
 func WriteFile(t testing.TB, dir string, file tfversions.File) {
 	t.Helper()
 	for name, record := range file {
