@@ -94,7 +94,8 @@ func (s *scope) isExcluded() bool {
 // ownPaths are the attributes whose paths Terragrunt uses itself, by the kind of their block. No program gets those as an argument.
 var ownPaths = map[string][]string{
 	"extra_arguments": {"required_var_files", "optional_var_files"}, // see traceArguments
-	"":                {"download_dir"}, "terraform": {"source"}, "include": {"path"}, "dependency": {"config_path"}, "dependencies": {"paths"},
+
+	"": {"download_dir"}, "terraform": {"source"}, "include": {"path"}, "dependency": {"config_path"}, "dependencies": {"paths"},
 	"before_hook": {"working_dir"}, "after_hook": {"working_dir"}, "error_hook": {"working_dir"}, "catalog": {"urls"},
 }
 
