@@ -82,6 +82,9 @@ func TestChangedFlags(t *testing.T) {
 	w.write("live/target/BUILD.bazel", `tf_root_module(name = "tf", module = "//modules/app")`)
 	w.evaluate()
 	w.commit()
+	w.write("services/Main.java", "class Main {}\n")
+	w.git("add", ".")
+	w.expectToPlan("modules/app") // whose root target may use a build of it
 	w.write("services/common.tfvars", "size = 1\n")
 	w.git("add", ".")
 	w.expectToPlan("global live/dev/app modules/app live/prod/app")

@@ -58,6 +58,8 @@ func (f *files) builtFrom(ctx context.Context, sources []string) map[string]stri
 			reasons[d.name] = change + ", and a build may make " + f.relative(built) + " of it"
 		} else if d.runsProgram {
 			reasons[d.name] = change + `, and a data "external" block may read it`
+		} else if len(d.targets) > 0 { // only Bazel knows their inputs
+			reasons[d.name] = change + ", and " + d.targets[0] + " may use it"
 		}
 	}
 	return reasons

@@ -86,7 +86,7 @@ func (w *workspace) formerlyDeployed(ctx context.Context, deleted []string) (map
 	}
 	isNear := map[string]bool{}
 	for _, name := range deleted {
-		for _, dir := range slices.AppendSeq([]string{w.path(name)}, parents(w.path(name))) {
+		for _, dir := range withParents(w.path(name)) {
 			isNear[dir] = true
 		}
 	}

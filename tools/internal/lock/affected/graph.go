@@ -99,7 +99,7 @@ func possibleUnits(top string, dependency terragrunt.Dependency, units statelink
 		return terragrunt.Guess{Dir: fsutil.RealPath(g.Dir), Glob: g.Glob}
 	})
 	mayMean := func(name string) bool {
-		dirs := slices.AppendSeq([]string{path.Join(top, name)}, parents(path.Join(top, name)))
+		dirs := withParents(path.Join(top, name))
 		return slices.ContainsFunc(guesses, func(g terragrunt.Guess) bool { return slices.ContainsFunc(dirs, g.Matches) })
 	}
 	if possible := xslices.Filter(units.Labels, mayMean); len(possible) > 0 {

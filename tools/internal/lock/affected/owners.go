@@ -113,6 +113,9 @@ func parents(name string) iter.Seq[string] {
 	}
 }
 
+// withParents returns a directory and those above it, nearest first.
+func withParents(dir string) []string { return slices.AppendSeq([]string{dir}, parents(dir)) }
+
 // nearest returns the nearest directory with a configuration above a file, or "".
 func (o owners) nearest(file string) string {
 	for dir := range parents(file) {

@@ -111,7 +111,7 @@ func (f *files) versionFiles() map[string]*match {
 
 // above returns a changed file for a directory, or for the nearest one above it that has one.
 func above(byDir map[string]*match, dir string) (file string) {
-	for _, dir := range slices.AppendSeq([]string{dir}, parents(dir)) {
+	for _, dir := range withParents(dir) {
 		if m := byDir[dir]; m != nil {
 			file = cmp.Or(file, first(m))
 		}

@@ -13,6 +13,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/debuglog"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/xslices"
@@ -85,31 +86,39 @@ func (s *script) patterns() (all []string) {
 // endsLike reports whether the last elements of a path match a pattern.
 func endsLike(file, pattern string) bool {
 	if !strings.Contains(pattern, "*") {
-		return strings.HasSuffix(file, "/"+pattern)
+		dir, isFound := strings.CutSuffix(file, pattern)
+		return isFound && strings.HasSuffix(dir, "/")
 	}
 	elements := strings.Split(file, "/")
 	isMatch, _ := path.Match(pattern, path.Join(elements[max(0, len(elements)-strings.Count(pattern, "/")-1):]...))
 	return isMatch
 }
 
+// deployingDirective matches a line of a BUILD file by which a directory may become deployed without a change of its own.
+var deployingDirective = lazyregexp.New(`(?m)^\s*#\s*(tf:|gazelle:(tf_)?)\s*(root|exclude|ignore|fixture)\b[^\r\n]*`)
+
 // passing collects the reasons that scripts give.
 type passing struct {
 	*files
 	all        string            // a reason for every directory
 	byVariable map[string]string // a reason for the units that read a variable
+	byParent   map[string]string // a reason for the directories in and below one
 	isPassed   map[string]bool
 }
 
 // passedByScripts returns a reason for each directory that a script may pass one of some unclaimed files to, and the files that no script
 // is known to pass.
 func (f *files) passedByScripts(ctx context.Context, unclaimed []string) (reasons map[string]string, others []string, err error) {
-	p := passing{files: f, byVariable: map[string]string{}, isPassed: map[string]bool{}}
+	p := passing{files: f, byVariable: map[string]string{}, byParent: map[string]string{}, isPassed: map[string]bool{}}
 	if err := p.find(ctx, unclaimed); err != nil {
 		return nil, nil, err
 	}
 	reasons = map[string]string{}
 	for _, d := range f.deployed {
 		reasons[d.name] = cmp.Or(p.all, cmp.Or(xslices.Map(d.reads.Variables, func(name string) string { return p.byVariable[name] })...))
+		for _, dir := range withParents(f.path(d.name)) {
+			reasons[d.name] = cmp.Or(reasons[d.name], p.byParent[dir])
+		}
 	}
 	if p.all != "" {
 		return reasons, nil, nil
@@ -132,8 +141,12 @@ func (p *passing) find(ctx context.Context, unclaimed []string) error {
 	}
 	setters := p.setters()
 	for _, file := range unclaimed {
-		if s := newScript(file, oldTexts[file]+"\n"+changeset.ReadText(file), setters); s != nil {
+		old, now := oldTexts[file], changeset.ReadText(file)
+		if s := newScript(file, old+"\n"+now, setters); s != nil {
 			p.note(file, s, "it may set variables")
+		}
+		if fsutil.IsBuildFile(file) && !slices.Equal(deployingDirective.FindAllString(old, -1), deployingDirective.FindAllString(now, -1)) {
+			p.isPassed[file], p.byParent[path.Dir(file)] = true, p.changes.Describe(file)+", and its directives say what is deployed"
 		}
 	}
 	if p.all != "" {
@@ -143,7 +156,7 @@ func (p *passing) find(ctx context.Context, unclaimed []string) error {
 	for _, s := range scripts {
 		patterns := s.patterns()
 		for _, file := range unclaimed {
-			if file != s.file && slices.ContainsFunc(patterns, func(pattern string) bool { return endsLike(file, pattern) }) {
+			if p.all == "" && file != s.file && slices.ContainsFunc(patterns, func(pattern string) bool { return endsLike(file, pattern) }) {
 				p.note(file, s, p.relative(s.file)+", which may set variables, names it")
 			}
 		}

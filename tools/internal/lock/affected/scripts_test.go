@@ -27,6 +27,14 @@ func TestFilesThatNothingReads(t *testing.T) {
 	}
 }
 
+func TestDirectiveThatDeploys(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, texts{
+		"live/BUILD.bazel": "# tf:exclude new\n", "live/new/main.tf": backend("new"), "other/main.tf": backend("other"),
+	})
+	r.expect(edit{"live/BUILD.bazel", ""}, edit{"-live/BUILD.bazel", "live/new"})
+}
+
 func TestScriptsThatPassValues(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{

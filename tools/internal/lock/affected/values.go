@@ -72,7 +72,7 @@ func holdsValues(name string) bool {
 
 // optionalFor returns those in and above a directory, and those that belong to none.
 func (w *workspace) optionalFor(name string) []optionalValues {
-	dirs := slices.AppendSeq([]string{w.path(name), ""}, parents(w.path(name)))
+	dirs := append(withParents(w.path(name)), "")
 	return xslices.Map(dirs, func(dir string) optionalValues { return w.optional[dir] })
 }
 
