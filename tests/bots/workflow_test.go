@@ -14,10 +14,11 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// The lock target changes the top-level versions file, creates that of live, and deletes that of unused. --edit changes the code of live.
+// The lock target changes the top-level versions file, creates that of live, and deletes that of unused. --edit changes the code of vpc.
 const (
-	written = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel live/locked.tfversions live/main.tf " +
-		"live/main.tofu live/terragrunt.hcl locked.tfversions providers.json tf_inventory.json"
+	written = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel live/locked.tfversions locked.tfversions " +
+		"providers.json tf_inventory.json"
+	edited    = "vpc/main.tf vpc/main.tofu vpc/terragrunt.hcl"
 	deleted   = "unused/locked.tfversions"
 	generated = written + " " + deleted
 )
@@ -63,7 +64,7 @@ func runTwice(t *testing.T, event, report string) string {
 		for run in 1 2; do
 			git clone -q origin resolve$run
 			git clone -q origin commit$run
-			(cd resolve$run; mkdir -p live; echo a | tee `+written+` live/deploy.sh; rm -f `+deleted+`; `+save+`)
+			(cd resolve$run; mkdir -p live vpc; echo a | tee `+written+` `+edited+` live/deploy.sh; rm -f `+deleted+`; `+save+`)
 			printf 'run %s\nwrote /a\n~~~\r@all\n' $run > lock.txt
 			(cd commit$run; export GIT_AUTHOR_DATE=2026-01-0${run}T00:00:00; `+commit+`)
 		done >&2
@@ -92,7 +93,7 @@ func TestWorkflowCommits(t *testing.T) {
 func TestScheduledUpgrade(t *testing.T) {
 	t.Parallel()
 	got := runTwice(t, "schedule", `git -C origin rev-list --count HEAD; git -C origin log "HEAD..$(cat pulls)" --format=%as --name-only`)
-	if want := "1 2026-01-02 " + generated; got != want {
+	if want := "1 2026-01-02 " + generated + " " + edited; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
