@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -78,7 +79,17 @@ func (l label) rewritten(copied label, tag string) (string, error) {
 	case copied.text != "" && !copied.isAmbiguous && !strings.Contains(copied.text, "*/"): // which would end a block comment
 		return copied.text, nil
 	case tag != "" && len(own) == 1:
-		return strings.Replace(l.text, own[0], tag, 1), nil
+		return strings.Replace(l.text, own[0], withTag(own[0], tag), 1), nil
 	}
 	return "", errLabel
+}
+
+// withTag returns a word that ends in a version with a tag in its place. It keeps what precedes the tag, such as the URL of a release.
+func withTag(word, tag string) string {
+	old, _ := module.ParseTag(word)
+	next, _ := module.ParseTag(tag)
+	if lead, isSameSeries := strings.CutSuffix(old.Prefix, next.Prefix); isSameSeries {
+		return lead + next.Name
+	}
+	return tag
 }

@@ -33,6 +33,8 @@ func TestLabelStaysTrue(t *testing.T) {
 		{`a = "c" // v1.1.0 (March)` + "\r", "v1.2.0 (May)", "", `a = "c" // v1.2.0 (May)` + "\r"},
 		{`a = "c" /* net/v1.1.0 */`, "", "net/v1.2.0", `a = "c" /* net/v1.2.0 */`},
 		{`a = "c" # tag=v1.1.0, audited`, "", "v1.2.0", `a = "c" # tag=v1.2.0, audited`},
+		{`a = "c" # https://acme.dev/net/tag/v1.1.0`, "", "v1.2.0", `a = "c" # https://acme.dev/net/tag/v1.2.0`},
+		{`a = "c" # db/v1.1.0`, "", "net/v1.2.0", `a = "c" # net/v1.2.0`},
 		{`a = "c" # see ticket 12`, "v1.2.0", "", `a = "c" # see ticket 12`},
 		{`a = "#v1.1.0"`, "v1.2.0", "", `a = "#v1.1.0"`},
 		{`a = "c" # v1.1.0`, "", "", ""},

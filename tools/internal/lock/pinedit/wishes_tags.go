@@ -27,6 +27,16 @@ func variantOf(tag module.Tag) string {
 	return tag.Suffix
 }
 
+// areOfTwoVariants reports whether the suffixes of two tags name different series, as in v1.1.0-db and v1.1.0-net. Those of v1.1.0-hotfix
+// and v1.1.0-hotfix2 only count the fixes of one release.
+func areOfTwoVariants(a, b module.Tag) bool {
+	if variantOf(a) == "" || variantOf(b) == "" || a.Suffix == b.Suffix {
+		return false
+	}
+	const counter = "-.0123456789"
+	return !slices.Equal(a.Numbers, b.Numbers) || strings.TrimRight(a.Suffix, counter) != strings.TrimRight(b.Suffix, counter)
+}
+
 // isCommit reports whether the ref of a Git module is a commit. A ref of digits alone, such as 20260115, may be a tag instead.
 func (r requirement) isCommit(p *pin.Plan) bool {
 	_, mayBeTag := module.ParseTag(r.git.Ref())
@@ -79,7 +89,7 @@ func (w wisher) upgradedTag(r requirement) (wanted wish) {
 	}
 	if newest.Name != "" {
 		wanted = wishForTag(r, newest.Name)
-		if own.Suffix != "" && slices.Equal(own.Numbers, newest.Numbers) {
+		if variantOf(own) != "" || own.Suffix != "" && slices.Equal(own.Numbers, newest.Numbers) {
 			if wanted.obstacle, wanted.failure = w.whyNotReleased(r, newest.Name); wanted.obstacle != "" || wanted.failure != nil {
 				wanted.text = ""
 			}
@@ -103,8 +113,8 @@ func (w wisher) commitOfTag(r requirement, tag string) (gitPackage, commit strin
 	return gitPackage, found.Revision, nil
 }
 
-// whyNotReleased says why a tag must not replace one with the same numbers and a suffix, or returns "". v1.2.0-rc1 precedes v1.2.0, but
-// v1.2.0-hotfix follows it.
+// whyNotReleased says why a tag must not replace one with a suffix, or returns "". Their numbers do not tell which has the later code:
+// v1.2.0-rc1 precedes v1.2.0, but v1.2.0-hotfix follows it, and the series of v1.0.0-net may have begun after v1.5.0.
 func (w wisher) whyNotReleased(r requirement, tag string) (string, error) {
 	release, commit, err := w.commitOfTag(r, tag)
 	if err != nil {
@@ -144,8 +154,7 @@ func (w wisher) isOfSeries(r requirement, name string) (bool, error) {
 	}
 	own, isTag := module.ParseTag(r.git.Ref())
 	tag, _ := module.ParseTag(name)
-	isOtherVariant := variantOf(own) != "" && variantOf(tag) != "" && own.Suffix != tag.Suffix && !slices.Equal(own.Numbers, tag.Numbers)
-	if !isTag || own.Prefix != tag.Prefix || isOtherVariant {
+	if !isTag || own.Prefix != tag.Prefix || areOfTwoVariants(own, tag) {
 		return false, nil
 	}
 	isBranch, err := w.isBranch(r)

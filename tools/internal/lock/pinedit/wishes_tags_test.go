@@ -53,6 +53,18 @@ func TestNewerTagIsTakenOrNamed(t *testing.T) {
 	}
 }
 
+// A repository may have had plain tags before each of its modules got a series, which began at 1.0.0 again.
+func TestVariantIsLeftOnlyForLaterCode(t *testing.T) {
+	t.Parallel()
+	for isLater, want := range map[bool]string{true: "v1.5.0", false: ""} {
+		w, r := atRef(t, "v1.0.0-net", "v1.5.0")
+		w.isAncestor = func(ancestry) (bool, error) { return isLater, nil }
+		if got := w.upgradedTag(r); got.text != want || got.version != "v1.5.0" || (got.obstacle == "") != isLater {
+			t.Errorf("with later code %t: got %+v", isLater, got)
+		}
+	}
+}
+
 func TestNamedTagIsWrittenInItsSeries(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ ref, tag, want string }{
@@ -63,6 +75,8 @@ func TestNamedTagIsWrittenInItsSeries(t *testing.T) {
 		{"abc1234", "v1.3.0", "commit"},
 		{"abc1234", "db/v1.3.0", ""},
 		{"v1.0.0-db", "v1.1.0-net", ""},
+		{"v1.1.0-db", "v1.1.0-net", ""},
+		{"v1.1.0-hotfix", "v1.1.0-hotfix2", "v1.1.0-hotfix2"},
 		{"db/v1.0.0", "v1.1.0", ""},
 		{"work-1.0", "work-1.1", ""},
 		{"main", "v1.1.0", ""},
