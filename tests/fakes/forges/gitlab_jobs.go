@@ -131,7 +131,7 @@ func (j *job) runGitLabScripts(definition gitLabJob) {
 // copy copies the paths that exist from one directory to another.
 func (j *job) copy(from, to string, paths ...string) {
 	for _, path := range paths {
-		j.sh(`[ ! -e "$1" ] || { mkdir -p "$2" && cp -pR "$1" "$2"; }`, from+"/"+path, filepath.Join(to, filepath.Dir(path)))
+		j.sh(`[ ! -e "$1" ] || { mkdir -p "$2" && cp -fpR "$1" "$2"; }`, from+"/"+path, filepath.Join(to, filepath.Dir(path)))
 	}
 }
 
