@@ -212,6 +212,11 @@ func TestPromotionsFollowTheClosestPath(t *testing.T) {
 		r.lock("--upgrade --root=//app/prod/eu --like=//app/dev/us --like=//db/dev/eu")
 		r.hasWidgets("app/prod/eu 1.1.0")
 		r.notTaken("app/prod/eu: acme/widget 1.2.0")
+
+		r.root("app/prod/eu", "acme/widget 1.1.0")
+		r.lock("--upgrade --root=//app/prod/eu --like=//app/dev/us --like=//db/dev/eu")
+		r.notTaken("app/prod/eu: acme/widget 1.2.0")
+		r.expectSame("the lines to edit", r.last.notTaken[0].Places, nil)
 	}
 	table.run(t)
 }
