@@ -134,6 +134,31 @@ func TestEditOfNamedSubdirectory(t *testing.T) {
 	w.lockAndCommit()
 	w.edit(0, []string{"--upgrade=" + sharedRepository + "//net:v2.0", "--edit"}, "dev/net/main.tf:2 v1.1.0 > v2.0")
 	w.lock(codeInput, "--upgrade="+sharedRepository+"//dns:v2.0", "--edit")
+	w.edit(0, []string{"--upgrade=shared//net:v1.1.0", "--edit"}, "dev/net/main.tf:2 v2.0 > v1.1.0")
+}
+
+// Without --root, the tag that is advised for the commit would downgrade the other directories.
+func TestAdvisedTagMovesNoOtherDirectory(t *testing.T) {
+	w := newTagTeam(t, "v1.1.0", "v2.0.0")
+	for dir, ref := range map[string]string{"dev/commit": w.first, "dev/tag": "v2.0.0", "prod": "v2.0.0"} {
+		w.callRef(dir, ref)
+	}
+	w.lockAndCommit()
+	named := "--upgrade=" + sharedRepository + ":v1.1.0"
+	adviceOf := func(root string) []string {
+		for _, held := range w.edit(0, []string{"--upgrade", root, "--edit"}).HeldBack {
+			if _, roots, isFound := strings.Cut(held.Reason, named); isFound {
+				return strings.Fields(named + roots)
+			}
+		}
+		return nil
+	}
+	w.expectSame("the advice with a narrow --root", []string{named, "--root=//dev/commit/..."}, adviceOf("--root=//dev/commit/..."))
+	advice := adviceOf("--root=//dev/...")
+	w.expectSame("the advice", []string{named, "--root=//dev/commit"}, advice)
+	w.lock(0, append(advice, "--edit")...)
+	w.expectSame("the edited files", "dev/commit/main.tf", strings.TrimSpace(w.git("diff", "--name-only", "*.tf")))
+	w.lock(0, "--check", "--base=HEAD", "--forbid-downgrade")
 }
 
 func TestEditKeepsCommentOfCommitTrue(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -43,6 +44,9 @@ func (o *LockOptions) addTagUpgrade(text string) (isTag bool, err error) {
 func (o *LockOptions) addRepository(name, tag string) (isTag bool, err error) {
 	request, suffix := o.Verify.Request, strings.TrimSuffix(":"+tag, ":")
 	typed, _ := module.ParseSource(name, request.Tool) // zero for a short name
+	if short, subdir, hasSubdir := strings.Cut(name, "//"); hasSubdir && typed.Package == "" {
+		name, typed.Subdir = short, path.Clean(subdir)
+	}
 	var meant, flags []string
 	for _, m := range request.Modules {
 		s, err := module.ParseSource(module.WithoutCommit(m.Source), request.Tool)

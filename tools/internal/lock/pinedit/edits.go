@@ -38,7 +38,8 @@ type change struct {
 // leftover is what a wish cannot have.
 type leftover struct {
 	change
-	Refusal // has only its cause
+	Refusal        // has only its cause
+	flag    string // as in passedOver
 }
 
 // editor holds the edits of one request.
@@ -99,7 +100,7 @@ func (w wish) withoutLiteral(why error) wish {
 	if isRemote {
 		w.passed = nil
 	}
-	w.passed = xslices.Map(w.passed, func(p passedOver) passedOver { return passedOver{p.version, why.Error()} })
+	w.passed = xslices.Map(w.passed, func(p passedOver) passedOver { return passedOver{version: p.version, reason: why.Error()} })
 	return w
 }
 
@@ -132,17 +133,17 @@ func (e *editor) replacementsFor(found literal, c change) (all []replacement, ob
 
 // noteLeft notes what a wish cannot have.
 func (e *editor) noteLeft(c change) {
-	note := func(c change, r Refusal) {
-		e.leftovers = append(e.leftovers, leftover{c, r})
+	note := func(c change, r Refusal, flag string) {
+		e.leftovers = append(e.leftovers, leftover{c, r, flag})
 		debuglog.Print("left a ref or constraint", "directory", c.consumer.LockDir(), "source", module.Shown(c.Source), "wanted", c.version,
 			"reason", r.Reason, "error", r.Err)
 	}
 	if c.obstacle != "" || c.failure != nil {
-		note(c, Refusal{Reason: c.obstacle, Err: c.failure})
+		note(c, Refusal{Reason: c.obstacle, Err: c.failure}, "")
 	}
 	for _, p := range c.passed {
 		c.version = p.version
-		note(c, Refusal{Reason: p.reason, IsBeyond: true})
+		note(c, Refusal{Reason: p.reason, IsBeyond: true}, p.flag)
 	}
 }
 

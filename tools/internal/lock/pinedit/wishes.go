@@ -26,7 +26,10 @@ type wish struct {
 }
 
 // passedOver is a later release that the request leaves out on purpose.
-type passedOver struct{ version, reason string }
+type passedOver struct {
+	version, reason string
+	flag            string // the --upgrade that takes it, if the reason ends in that flag and lacks a --root
+}
 
 // wisher makes the wishes of a request. It asks each question of a server once.
 type wisher struct {
@@ -67,6 +70,14 @@ func (r requirement) names() []Name {
 		return []Name{{r.git.Package, r.subdir}, {r.Source, r.subdir}, {r.git.Package, ""}, {r.Source, ""}}
 	}
 	return []Name{{r.Source, r.subdir}, {r.Source, ""}}
+}
+
+// nameInAdvice returns the one of its names that advice uses for a requirement. The modules of a repository may have separate releases.
+func (r requirement) nameInAdvice() Name {
+	if r.git.IsGit() {
+		return Name{r.Source, r.subdir}
+	}
+	return Name{Source: r.Source}
 }
 
 // named returns the version or tag that --upgrade gives for a requirement, if it names its source.
@@ -138,15 +149,16 @@ func isNewer(version, other string) bool {
 // flagFor returns the --upgrade that names a version or a tag for a requirement. A valid source holds no secret.
 func (w wisher) flagFor(r requirement, version string) string {
 	name := pin.Short(r.Source, w.Plan.Now.Tool)
-	if r.git.IsGit() && r.subdir != "" {
-		name += "//" + r.subdir
+	if subdir := r.nameInAdvice().Subdir; subdir != "" {
+		name += "//" + subdir
 	}
 	return shell.Word("--upgrade=" + name + ":" + version)
 }
 
 // passOver leaves a release out, and says how to get it.
 func (w wisher) passOver(r requirement, version, why string) passedOver {
-	return passedOver{version, why + ". To take it, name it: " + w.flagFor(r, version)}
+	flag := w.flagFor(r, version)
+	return passedOver{version, why + ". To take it, name it: " + flag, flag}
 }
 
 const mayBeIncompatible = "this release may be incompatible"

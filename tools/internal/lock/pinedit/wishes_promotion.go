@@ -46,7 +46,7 @@ func (w wisher) whyUntried(r requirement) string {
 // untried passes over a release that may be incompatible, with the command that takes it.
 func (w wisher) untried(r requirement, version, why string) wish {
 	command := hub.LockCommand(w.flagFor(r, version), shell.Word(r.consumer.RootFlag()), "--edit")
-	return wish{passed: []passedOver{{version, mayBeIncompatible + ", and " + why + ". To take it, run: " + command}}}
+	return wish{passed: []passedOver{{version: version, reason: mayBeIncompatible + ", and " + why + ". To take it, run: " + command}}}
 }
 
 // promotedConstraint wants a constraint to allow the counterparts' version, or the oldest if they have several.

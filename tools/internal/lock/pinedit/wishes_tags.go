@@ -27,6 +27,8 @@ func variantOf(tag module.Tag) string {
 	return tag.Suffix
 }
 
+func hasV(tag module.Tag) bool { return strings.HasPrefix(tag.Name, tag.Prefix+"v") }
+
 // areOfTwoVariants reports whether the suffixes of two tags name different series, as in v1.1.0-db and v1.1.0-net. Those of v1.1.0-hotfix
 // and v1.1.0-hotfix2 only count the fixes of one release.
 func areOfTwoVariants(a, b module.Tag) bool {
@@ -79,6 +81,7 @@ func (w wisher) upgradedTag(r requirement) (wanted wish) {
 			why = "its suffix may mark a prerelease"
 		case staysInVariant:
 			why = "it lacks the suffix " + own.Suffix
+		case slices.Equal(tag.Numbers, newest.Numbers) && hasV(tag) != hasV(own): // a repository may have both 1.1.0 and v1.1.0
 		case len(newest.Numbers) != len(own.Numbers), len(tag.Numbers) == len(own.Numbers), module.IsNewerRef(tag.Name, newest.Name):
 			newest = tag // for v2.0, v2.1.3 does not replace v2.1, which has the team's precision
 		}
