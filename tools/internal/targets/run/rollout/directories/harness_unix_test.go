@@ -78,6 +78,11 @@ type deployer struct {
 func newDeployer(t *testing.T, tool string) *deployer {
 	testtools.Long(t)
 	t.Parallel()
+	return newRepositoryWith(t, tool)
+}
+
+// newRepositoryWith is newDeployer for a benchmark too.
+func newRepositoryWith(t testing.TB, tool string) *deployer {
 	d := &deployer{Checkout: evaluationtest.New(t), home: fsutil.RealPath(t.TempDir())}
 	d.backend = &stateServer{states: map[string][]byte{}, rejected: map[string]bool{}}
 	d.Must(os.Symlink(testtools.Helper(t), d.Path("tfmirror"))) // it has no digest of its sources
