@@ -47,7 +47,7 @@ func newDeployCommand(env *environment, short start.Command, warnings fmt.String
 }
 
 func (c *deployCommand) selection([]string) ci.Selection {
-	settings := directories.Settings(os.Environ())
+	settings := directories.Settings(c.short.Workspace, os.Environ())
 	if dir := fsutil.Relative(fsutil.Canonical(c.short.Workspace), fsutil.Canonical(".")); dir != "." && len(c.roots) > 0 {
 		settings = append(settings, "in "+dir) // patterns may be relative to it
 	}

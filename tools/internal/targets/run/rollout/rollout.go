@@ -20,7 +20,8 @@ var (
 	ErrPending     = errors.New("changes are pending") // only with DetailedExitCode
 )
 
-var errBlocked = errors.New("some plans have failed a check. Correct the cause and plan again, or pass --override-check=NAME to this command")
+var errBlocked = errors.New("some plans have failed a check. Correct the cause and plan again, " +
+	"or pass --override-check=NAME to this command")
 
 // FailedError ends a run in which some roots have failed. It has reported and saved the results of all.
 type FailedError struct{ Err error }

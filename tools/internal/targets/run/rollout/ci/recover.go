@@ -118,7 +118,7 @@ func (j Job) pushCommand(name string) string {
 		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace ROOT:")
 		return "bazel run ROOT -- " + push
 	case !isNamed:
-		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace DIRECTORY and PROGRAM, and set TF_WORKSPACE as the job does:")
+		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace DIRECTORY and PROGRAM, and set any TF_WORKSPACE:")
 		return "(cd DIRECTORY && PROGRAM init && PROGRAM " + push + ")"
 	}
 	program := shellWord(filepath.Join(j.Workspace, shortcommand.Dir, owner.Program))

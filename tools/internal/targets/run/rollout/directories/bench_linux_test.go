@@ -33,7 +33,7 @@ output "value" { value = "applied" }
 `
 	smallModule = "variable \"word\" {}\nresource \"terraform_data\" \"it\" { input = var.word }\noutput \"value\" { value = \"applied\" }\n"
 
-	appliedState = `{"version": 4, "serial": 1, "lineage": "%s", "outputs": {"value": {"value": "applied", "type": "string"}}, "resources": []}`
+	appliedState = `{"version": 4, "serial": 1, "lineage": "%s", "outputs": {"value": {"value": "applied", "type": "string"}}}`
 
 	// A job of ours also unpacks its programs and providers, and learns their schemas.
 	freshPreview = "rm -rf ~/.cache/rules_tf_mirror; tfdeploy preview --diff --changed=origin/main"
@@ -55,7 +55,8 @@ func (d *deployer) proposeLayers(count int, areUnits bool, module string) {
 		if areUnits {
 			all = append(all, d.unit(name(i), word, reads))
 		} else {
-			all = append(all, d.root(name(i), "module.it.value", reads, "module \"it\" {\n  source = \"../../modules/echo\"\n  word = "+word+"\n}\n"))
+			call := "module \"it\" {\n  source = \"../../modules/echo\"\n  word = " + word + "\n}\n"
+			all = append(all, d.root(name(i), "module.it.value", reads, call))
 		}
 	}
 	d.merge(all...)
@@ -111,14 +112,14 @@ func BenchmarkPreview(b *testing.B) {
 	}
 }
 
-// BenchmarkManyDirectories shows tfdeploy's own time, because the peer runs the same commands of Terraform with as many at once.
+// BenchmarkManyDirectories shows tfdeploy's own time, because the peer runs the same commands through with_mirror, as many at once.
 func BenchmarkManyDirectories(b *testing.B) {
 	for _, count := range []int{30, 300} {
 		b.Run(fmt.Sprint(count), func(b *testing.B) {
 			d := newRepositoryWith(b, "terraform")
 			d.proposeLayers(count, false, smallModule)
-			d.env = append(d.env, "TOOL="+testtools.Terraform(b))
-			d.compare(b, `ls -d live/* | xargs -P 4 -n 1 sh -ec 'cd $0; "$TOOL" init; "$TOOL" plan -out=.terraform/p; "$TOOL" show -json .terraform/p'`)
+			d.compare(b, "ls -d live/* | with_mirror --locked xargs -P 4 -n 1 "+
+				"sh -ec 'cd $0; terraform init; terraform plan -out=.terraform/p; terraform show -json .terraform/p'")
 		})
 	}
 }

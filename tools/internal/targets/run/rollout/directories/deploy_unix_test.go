@@ -175,7 +175,8 @@ func TestWithOpenTofu(t *testing.T) {
 	word := "variable \"word\" {}\n"
 	d.merge(
 		d.root("plain", "var.word", word), d.root("sealed", "var.word", word, encryption), d.unit("unit", `"input"`),
-		sources{"live/plain/terraform.tfvars": `word = "own"`, "live/sealed/terraform.tfvars": `word = "own"`, "common.tfvars": `word = "shared"`},
+		sources{"live/plain/terraform.tfvars": `word = "own"`, "live/sealed/terraform.tfvars": `word = "own"`},
+		sources{"common.tfvars": `word = "shared"`},
 	)
 	d.env = append(d.env, "TF_CLI_ARGS_plan=-var-file="+d.Path("common.tfvars"))
 	d.apply(d.plan(0, "plain planned, sealed planned, unit planned"), 0)

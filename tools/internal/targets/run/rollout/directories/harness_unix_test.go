@@ -101,7 +101,7 @@ func newRepositoryWith(t testing.TB, tool string) *deployer {
 	} else {
 		d.lockProgram(tool, "1.9.5", testtools.Terraform(t))
 	}
-	for _, name := range []string{tool, "terragrunt", shortcommand.Lock, shortcommand.Deploy} {
+	for _, name := range []string{tool, "terragrunt", shortcommand.Lock, shortcommand.Deploy, shortcommand.WithMirror} {
 		request := []string{testtools.Helper(t), shortcommand.Flag, string(shortcommand.Kept), d.Dir, d.home + "/local/tfmirror"}
 		request = append(request, "", "//:providers_lock", "/no/script/that/starts/bazel", name)
 		d.Must(os.MkdirAll(d.Path(shortcommand.Dir), 0o755))

@@ -38,14 +38,18 @@ type Source struct {
 
 // Settings returns ci.Selection.Settings: the workspace, and the names of the variable and backend files. Two environments that share a
 // record by mistake differ in them, so neither takes the other's apply for its own. Values are left out, since they may be secret.
-func Settings(environ process.Env) []string {
+func Settings(checkout string, environ process.Env) []string {
 	settings := []string{DefaultName}
 	if workspace := environ.Get(workspaceVariable); workspace != "" {
 		settings = append(settings, workspaceVariable+"="+workspace)
 	}
 	files := tfcli.FlagFiles(environ.Get)
 	for i, file := range files {
-		if filepath.IsAbs(file) { // a job's temporary directory may differ in each run
+		switch {
+		case !filepath.IsAbs(file):
+		case fsutil.IsWithin(fsutil.RealPath(checkout), fsutil.RealPath(file)):
+			files[i] = "//" + fsutil.Relative(fsutil.RealPath(checkout), fsutil.RealPath(file))
+		default: // a job's temporary directory may differ in each run
 			files[i] = filepath.Base(file)
 		}
 	}

@@ -31,7 +31,8 @@ func TestUnitsWaitAndApplyNoMocks(t *testing.T) {
 	d.expectValues("mocked=real strict=real")
 
 	// A pull request adds an output and its reader.
-	d.commit(sources{"live/net/more.tf": "output \"more\" { value = \"more\" }\n"}, d.unit("strict", "dependency.up.outputs.more", dependsOn("../net")))
+	d.commit(sources{"live/net/more.tf": "output \"more\" { value = \"more\" }\n"},
+		d.unit("strict", "dependency.up.outputs.more", dependsOn("../net")))
 	d.preview(0, "mocked unchanged, net planned, strict waiting")
 	d.commit(d.unit("strict", "dependency.up.outputs.typo", dependsOn("../net")))
 	d.preview(1, "mocked unchanged, net planned, strict failed")
