@@ -18,8 +18,10 @@ type Recorded struct {
 	// Observe receives the two snapshots that the run compares.
 	Observe func(before, now deployment.Snapshot)
 
-	Pending []string          // the roots that may differ from what Commit describes
-	Outside map[string]string // the versions of the states that the roots read beyond their scope; only for plain directories
+	Reverted []string          // later commits, whose changes count too: a root may have been applied by hand as one of them describes it
+	Hotfixes []string          // those of Pending that a failure before production does not hold; only for plain directories
+	Pending  []string          // the roots that may differ from what Commit describes
+	Outside  map[string]string // the versions of the states that the roots read beyond their scope; only for plain directories
 	// ObserveOutside receives the versions that those states have now.
 	ObserveOutside func(map[string]string)
 }

@@ -69,7 +69,7 @@ func (c Command) Run(ctx context.Context) (err error) {
 		c.Planned = &scope.Planned{Dir: c.From, Labels: saved.Labels(), Deleted: saved.Deleted}
 	}
 	if c.Recorded != nil {
-		c.Pending = c.Recorded.Pending
+		c.Pending, c.Reverted = c.Recorded.Pending, c.Recorded.Reverted
 	}
 	c.busy("Finding the roots")
 	defer c.idle()

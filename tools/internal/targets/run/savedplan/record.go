@@ -38,7 +38,7 @@ type Description struct {
 	BeforeApply  []string          `json:",omitempty"` // the labels that run before it is applied
 	StartsFrom   string            `json:",omitempty"` // the version of the state, which those must not find changed
 	Encrypts     bool              `json:",omitempty"` // applying it writes the state with the present key, even if it is empty
-	HasMocks     bool              `json:",omitempty"` // Terragrunt has put mock outputs in the place of a dependency's
+	Mocks        string            `json:",omitempty"` // names the outputs that Terragrunt has replaced with mocks, if any
 	Executables  []string          `json:",omitempty"` // those of the files that planning has written which can be run
 
 	Local

@@ -146,11 +146,14 @@ func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) 
 	}
 	request := Request{Verb: "plan", Patterns: s.Patterns, Ignore: s.Ignore, Out: s.Out, Located: last.Located(), Recorded: &rollout.Recorded{
 		Roots: last.Snapshot(), Located: last.Located(), Commit: last.Commit, Pending: last.Pending, Outside: last.Outside,
-		ObserveOutside: func(versions map[string]string) { p.Outside = versions },
-		Observe:        func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
+		Hotfixes: last.Hotfixes(), ObserveOutside: func(versions map[string]string) { p.Outside = versions },
+		Observe: func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
 	}}
 	if reason := j.reasonToPlanAll(ctx, last, s); reason == "" {
 		request.Changed = last.Commit
+		if request.Recorded.Reverted, err = j.revertedCommits(ctx, last.Commit); err != nil {
+			return p, err
+		}
 	} else {
 		j.announce("Every root is planned, because " + reason + ".")
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
@@ -18,6 +19,10 @@ import (
 // apply answers step.Apply, and step.Check for an empty plan.
 func (d *directory) apply(ctx context.Context) (step.Response, error) {
 	notStarted := step.Response{NotStarted: d.request.Action.Applies()}
+	if d.request.Record.Env != d.jobDigest() { // OpenTofu, and Terraform 1.5, would write the result to this job's workspace
+		return notStarted, refuse("this job has another "+workspaceVariable, "%s was planned for the workspace %s. Give both jobs the same %s",
+			d.Name, d.request.Record.State.Workspace, workspaceVariable)
+	}
 	unit, err := d.render(ctx, d.MayBeExcluded) // this job may have other variables than the one that has planned
 	if err != nil {
 		return notStarted, err
@@ -28,12 +33,12 @@ func (d *directory) apply(ctx context.Context) (step.Response, error) {
 	if err := d.lockWritten(ctx); err != nil {
 		return notStarted, err
 	}
-	switch change := d.compare(ctx); {
+	switch change, mocks := d.compare(ctx), d.request.Record.Mocks; {
 	case change != savedplan.None:
 		return step.Response{Stale: change}, nil
-	case d.request.Record.HasMocks:
-		return notStarted, refuse("its plan has mock outputs", "%s would be applied with the mock outputs of a dependency. Apply that unit "+
-			"first.\nIf the dependency is skipped or disabled, remove its mocks, or list apply in mock_outputs_allowed_terraform_commands", d.Name)
+	case mocks != "":
+		return notStarted, refuse("its plan has mocks for "+mocks, "%s would be applied with the mock outputs of %s. Apply that dependency "+
+			"first, or remove the mock.\nIf it is skipped or disabled, you can list apply in mock_outputs_allowed_terraform_commands", d.Name, mocks)
 	case d.request.Action == step.Check:
 		return step.Response{}, nil
 	}
@@ -52,10 +57,13 @@ func (d *directory) apply(ctx context.Context) (step.Response, error) {
 	return step.Response{Unsaved: file}, errors.Join(err, errCollect, fmt.Errorf("apply exited with code %d", code))
 }
 
+// jobDigest returns savedplan.Description.Env, which covers the job's choice of a workspace.
+func (d *directory) jobDigest() string { return digest.Of(jobWorkspace(d.environ)) }
+
 // compare says why the plan is no longer current.
 func (d *directory) compare(ctx context.Context) savedplan.Change {
 	planned := d.request.Record
-	now := savedplan.Description{Earlier: d.request.Earlier, Kept: written.SumsNow(d.path(d.Name), planned.Kept)}
+	now := savedplan.Description{Env: planned.Env, Earlier: d.request.Earlier, Kept: written.SumsNow(d.path(d.Name), planned.Kept)}
 	if planned.StateVersion != "" {
 		if state, err := d.silently().pullState(ctx); err == nil { // otherwise a new plan decides, or reports the cause
 			now.StateVersion = state.Version()

@@ -33,6 +33,12 @@ func TestChain(t *testing.T) {
 	d.equal(d.plan(0, "other unchanged").id, "")
 	d.equal(d.record(), before)
 
+	// A commit catches up with an apply by hand, so the record never names it. Its revert is a change all the same.
+	d.merge(d.root("other", `"scaled"`), sources{"live/other/note.tf": ""})
+	d.sh("cd live/other; terraform init; terraform apply -auto-approve")
+	d.merge(d.root("other", `"other"`))
+	d.apply(d.plan(0, "other planned"), 0)
+
 	// A typo in a reader that has to wait fails the pull request.
 	d.commit(d.root("new", `"new"`), d.reader("typo", "new", "output \"more\" { value = var.undeclared }\n"))
 	d.preview(1, "new planned, typo failed")
@@ -75,9 +81,14 @@ func TestDevBeforeProd(t *testing.T) {
 	d.apply(d.plan(0, "dev/app planned, prod/app planned, prod/net planned"), 1, "dev/app", "prod/net")
 	d.expectValues("prod/app=fixed prod/net=old")
 
+	// So is one that needs a second round.
+	d.merge(d.root("prod/db", `"db"`), d.reader("prod/app", "prod/db"))
+	d.apply(d.plan(0, "dev/app planned, prod/app waiting, prod/db planned, prod/net planned"), 1, "dev/app", "prod/app", "prod/net")
+	d.apply(d.plan(0, "dev/app planned, prod/app planned, prod/net planned"), 1, "dev/app", "prod/net")
+
 	d.Write(d.home+"/quota", "")
-	d.apply(d.plan(0, "dev/app planned, prod/app unchanged, prod/net planned"), 0)
-	d.expectValues("dev/app=new prod/net=new")
+	d.apply(d.plan(0, "dev/app planned, prod/net planned"), 0)
+	d.expectValues("dev/app=new prod/app=db prod/net=new")
 }
 
 func TestRefusals(t *testing.T) {
@@ -195,6 +206,8 @@ func TestWorkspaces(t *testing.T) {
 	d.sh("cd live/app; terraform init; terraform workspace new prod")
 	d.plan(1, "app failed") // the default workspace is not meant
 	plans := d.expectStatuses(d.expectJob(0, "TF_WORKSPACE=prod tfdeploy plan --name=prod"), "app planned")
+	d.expectJob(1, "tfdeploy apply --name=prod --approve="+plans.id)
+	plans = d.expectJob(0, "TF_WORKSPACE=prod tfdeploy plan --name=prod")
 	d.expectJob(0, "TF_WORKSPACE=prod tfdeploy apply --name=prod --approve="+plans.id)
 	d.equal([]bool{strings.Contains(s3.Get(t, "env:/prod/app"), `"prod"`), s3.Get(t, "app") == ""}, []bool{true, true})
 }

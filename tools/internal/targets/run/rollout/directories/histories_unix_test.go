@@ -49,12 +49,18 @@ func (c modelCode) valueOf(i int) string {
 	return "(" + strings.Join(parts, ",") + ")"
 }
 
-// mayPlan returns the directories that have changed since a commit, the pending ones, and their readers.
-func (c modelCode) mayPlan(applied modelCode, pending []string) []string {
+// differs reports whether a root has other code than in another commit.
+func (c modelCode) differs(i int, other modelCode) bool {
+	root, former := c.roots[i], other.roots[i]
+	isSame := root.dir == former.dir && root.word == former.word && root.readsLast == former.readsLast
+	return !isSame || root.callsModule && c.module != other.module
+}
+
+// mayPlan returns the directories that differ from any of some commits, the pending ones, and their readers.
+func (c modelCode) mayPlan(commits []modelCode, pending []string) []string {
 	readers := map[string][]string{}
 	for i, root := range c.roots {
-		if applied.roots == nil || root.dir != applied.roots[i].dir || root.word != applied.roots[i].word ||
-			root.readsLast != applied.roots[i].readsLast || root.callsModule && c.module != applied.module {
+		if commits == nil || slices.ContainsFunc(commits, func(other modelCode) bool { return c.differs(i, other) }) {
 			pending = append(pending, root.dir)
 		}
 		read := root.upstream
@@ -71,12 +77,12 @@ func (c modelCode) mayPlan(applied modelCode, pending []string) []string {
 // deployHistory is a deployer whose code and faults a random source chooses.
 type deployHistory struct {
 	*deployer
-	random  *rand.Rand
-	code    modelCode
-	past    []modelCode
-	applied modelCode // at the commit of the record
-	pending []string
-	words   int
+	random     *rand.Rand
+	code       modelCode
+	past       []modelCode
+	unrecorded []modelCode // the commit of the record, and the later ones; nil without a record
+	pending    []string
+	words      int
 }
 
 // faultyStep fails while ~/fail has its name. While ~/kill has it, it kills the job at once, as the loss of a runner does.
@@ -120,6 +126,9 @@ resource "terraform_data" "it" {
 	}
 	h.merge(files)
 	h.past = append(h.past, h.code.clone())
+	if h.unrecorded != nil {
+		h.unrecorded = append(h.unrecorded, h.code.clone())
+	}
 }
 
 func (h *deployHistory) word() string {
@@ -148,7 +157,7 @@ func (h *deployHistory) change() {
 func (h *deployHistory) round(broken string) bool {
 	h.Helper()
 	plans := h.job("TF_VAR_broken=" + broken + " tfdeploy plan")
-	allowed := h.code.mayPlan(h.applied, h.pending)
+	allowed := h.code.mayPlan(h.unrecorded, h.pending)
 	var planned []string
 	for _, root := range plans.summary.Roots {
 		if planned = append(planned, root.Label); !slices.Contains(allowed, root.Label) {
@@ -164,7 +173,7 @@ func (h *deployHistory) round(broken string) bool {
 	if result.code < 0 || result.code > 1 { // as the manual says for a job that was killed
 		h.sh("tfdeploy stop; git push -q origin :refs/applying/directories")
 	}
-	h.applied, h.pending = h.code.clone(), h.record().Pending
+	h.unrecorded, h.pending = []modelCode{h.code.clone()}, h.record().Pending
 	if i := slices.IndexFunc(h.pending, func(dir string) bool { return !slices.Contains(planned, dir) }); i >= 0 {
 		h.Fatalf("%s is pending, but was not planned\n%s", h.pending[i], result.log)
 	}

@@ -41,7 +41,7 @@ func (d *directory) plan(ctx context.Context) (response step.Response, err error
 		return response, err
 	}
 	if isUnused, err := d.isOnlyTemplate(ctx); err != nil || isUnused {
-		return step.Response{Record: savedplan.Description{Outcome: savedplan.Empty}}, err
+		return step.Response{Record: savedplan.Description{Outcome: savedplan.Empty, Env: d.jobDigest()}}, err
 	}
 	unit, err := d.render(ctx, d.MayBeExcluded || d.request.WillApply())
 	if err != nil || unit.isExcluded() {
@@ -73,7 +73,7 @@ func (d *directory) plan(ctx context.Context) (response step.Response, err error
 		return step.Response{}, err
 	}
 	planned := tfcli.PlannedVariables(response.JSON)
-	record.HasMocks = d.usesMocks(unit, planned)
+	record.Mocks = d.mocksOf(unit)
 	record.Variables = xslices.Filter(slices.Sorted(maps.Keys(planned)), func(name string) bool {
 		return d.hasVariable(name) || slices.Contains(d.request.Record.Variables, name)
 	})
@@ -173,7 +173,7 @@ func (d *directory) describe(ctx context.Context, made madePlan) (record savedpl
 		return record, nil, d.refuseLocalState()
 	}
 	record = savedplan.Description{
-		Outcome: savedplan.Empty, Earlier: d.request.Earlier, Flags: savedplan.FlagsOf(made.line, d.Workspace),
+		Outcome: savedplan.Empty, Earlier: d.request.Earlier, Flags: savedplan.FlagsOf(made.line, d.Workspace), Env: d.jobDigest(),
 		State: stateaddr.Of(backend, stateaddr.Context{Workspace: workspace, Environ: environ, Dir: made.Dir, Checkout: d.Workspace}),
 	}
 	if made.hasChanges {

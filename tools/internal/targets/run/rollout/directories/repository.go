@@ -15,16 +15,18 @@ import (
 // repository is a survey with an index.
 type repository struct {
 	survey.Survey
-	byName map[string]*survey.Directory
-	names  []string       // sorted
-	reads  graph.Upstream // by directory, those whose state or outputs it may read
+	byName     map[string]*survey.Directory
+	names      []string       // sorted
+	reads      graph.Upstream // by directory, those whose state or outputs it may read
+	knownReads graph.Upstream // those of them that are certain
 }
 
 func newRepository(s survey.Survey) repository {
-	all := repository{Survey: s, byName: map[string]*survey.Directory{}, reads: graph.Upstream{}}
+	all := repository{Survey: s, byName: map[string]*survey.Directory{}, reads: graph.Upstream{}, knownReads: graph.Upstream{}}
 	for i, d := range s.Directories {
 		all.byName[d.Name] = &s.Directories[i]
 		all.names = append(all.names, d.Name)
+		all.knownReads[d.Name] = d.Reads
 		all.reads[d.Name] = slices.Concat(d.Reads, d.Unordered)
 	}
 	slices.Sort(all.names)
@@ -109,12 +111,12 @@ func (all repository) stacks() (dirs []string) {
 	return slices.Compact(dirs)
 }
 
-// unitsReadBy returns the units in whose directories Terragrunt may run a command on behalf of another.
-func (all repository) unitsReadBy(d survey.Directory) []string {
+// unitsReadBy returns the units that a unit reads, directly or not. Terragrunt runs commands in their directories on its behalf.
+func (all repository) unitsReadBy(d survey.Directory, reads graph.Upstream) []string {
 	if !isUnit(d) {
 		return nil
 	}
-	return xslices.Filter(all.reads.Transitive(d.Name), func(name string) bool { return name != d.Name && isUnit(*all.byName[name]) })
+	return xslices.Filter(reads.Transitive(d.Name), func(name string) bool { return name != d.Name && isUnit(*all.byName[name]) })
 }
 
 // below returns the deployed directories inside another.

@@ -21,6 +21,7 @@ import (
 
 // plan selects the directories, and plans them.
 func (s Source) plan(ctx context.Context, r *schedule.Rollout, all repository, q ci.Request) {
+	r.Upstream, r.Unordered = all.order()
 	var pending, changedOutside []string
 	if q.Recorded != nil {
 		pending, changedOutside = q.Recorded.Pending, s.compareOutside(ctx, r, all, q.Recorded)
@@ -43,14 +44,13 @@ func (s Source) plan(ctx context.Context, r *schedule.Rollout, all repository, q
 
 // restore selects the directories that an earlier job has planned, and gives them their plans.
 func restore(r *schedule.Rollout, all repository, q ci.Request, saved *schedule.Saved) error {
-	reasons := map[string]string{}
-	for _, label := range saved.Labels() {
-		if d := all.byName[label]; d == nil || !isInScope(*d) {
-			return fmt.Errorf("there is a plan for %s, which this job does not deploy. Give both jobs the same variables", label)
+	for _, node := range saved.Order {
+		if d := all.byName[node.Label]; d == nil || !isInScope(*d) {
+			return fmt.Errorf("there is a plan for %s, which this job does not deploy. Give both jobs the same variables", node.Label)
 		}
-		reasons[label] = "it has a plan"
+		r.Roots = append(r.Roots, &schedule.Root{Node: node})
 	}
-	r.Roots, r.Deleted = all.roots(reasons, r.Upstream), saved.Deleted
+	r.Upstream, r.Deleted = saved.Upstream, saved.Deleted
 	r.Review = all.reviewer(r.Roots, q.Located)
 	return r.Restore(saved)
 }
@@ -95,6 +95,12 @@ func (s Source) compareOutside(ctx context.Context, r *schedule.Rollout, all rep
 			changed = append(changed, name)
 		}
 	}
+	for _, d := range all.scope() {
+		for _, name := range xslices.Filter(d.Likely, func(name string) bool { return !isInScope(*all.byName[name]) }) {
+			s.Say("warning: %s may read the state of %s, which this pipeline neither deploys nor can identify. "+
+				"After its outputs change, plan with --all", d.Name, name)
+		}
+	}
 	recorded.ObserveOutside(versions)
 	return changed
 }
@@ -127,22 +133,22 @@ func (all repository) snapshot() deployment.Snapshot {
 	return now
 }
 
-// reviewer returns schedule.Rollout.Review. It refuses the state of a directory that is not selected, as after copying that directory
+// reviewer returns schedule.Rollout.Review. It refuses the state of another directory, as after copying that directory
 // without editing its backend: the plan would replace all its resources. located has the addresses of the last applies.
 func (all repository) reviewer(selected []*schedule.Root, located map[string]stateaddr.Address) func(*summary.Result) string {
 	isSelected := xslices.Set(xslices.Map(selected, func(root *schedule.Root) string { return root.Label }))
-	others := xslices.Filter(all.names, func(name string) bool { return !isSelected[name] })
 	return func(result *summary.Result) string {
 		former := located[result.Label]
 		if former.Same(result.State) {
 			return ""
 		}
-		for _, name := range others {
-			address := located[name]
-			if !address.IsKnown() {
-				address = all.byName[name].State
+		for _, name := range all.names {
+			address, declared := located[name], all.byName[name].State
+			mayHaveMoved := isSelected[name] && declared.IsKnown() && declared.Workspace == result.State.Workspace
+			if !address.IsKnown() || mayHaveMoved {
+				address = declared
 			}
-			if address.Same(result.State) {
+			if name != result.Label && address.Same(result.State) {
 				return "it has the same state as " + name + ". Give each directory its own"
 			}
 		}

@@ -11,14 +11,11 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/survey"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/support/shell"
-	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/targets/run/rollout"
-	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
 )
@@ -82,7 +79,6 @@ func (s Source) Run(ctx context.Context, q ci.Request) (err error) {
 	defer remove()
 	r.KeepJSON = !isPreview // for the variables of a plan that has to be made again
 	r.ReadsOwnInputs = true
-	r.Upstream, r.Unordered = all.order()
 	r.OnUnsaved = s.namingUnsaved(all, q.OnUnsaved)
 	if err := s.addLaunchers(r, all, s.generateStacks(ctx, all)); err != nil {
 		return err
@@ -97,37 +93,6 @@ func (s Source) Run(ctx context.Context, q ci.Request) (err error) {
 		return err
 	}
 	return s.Finish(ctx, r, nil)
-}
-
-// survey runs tflock, whose warnings go to the log.
-func (s Source) survey(ctx context.Context, q ci.Request) (all repository, err error) {
-	base := q.Changed
-	if q.Recorded == nil && base != "" {
-		if base, err = changed.MergeBase(ctx, s.Workspace, base); err != nil {
-			return all, err
-		}
-	}
-	args := []string{"--changed", "--json", "--" + survey.Flag, "--base=" + base}
-	for _, pattern := range q.Patterns {
-		args = append(args, "--root="+pattern)
-	}
-	for _, pattern := range q.Ignore {
-		args = append(args, "--ignore="+pattern)
-	}
-	if q.From != "" { // the job that has planned has printed the warnings
-		args = append(args, "--quiet")
-	}
-	cmd := exec.CommandContext(ctx, filepath.Join(s.Workspace, shortcommand.Dir, shortcommand.Lock), args...)
-	cmd.Env, cmd.Stderr = s.Environ, s.Stderr
-	var answer survey.Survey
-	out, err := cmd.Output()
-	if err == nil {
-		err = tfcli.DecodeOutput(out, &answer) // a script around Bazel may print its own lines
-	}
-	if err != nil {
-		return all, fmt.Errorf("cannot list the directories, because `%s --changed` has failed: %w", shortcommand.Lock, err)
-	}
-	return newRepository(answer), nil
 }
 
 func (s Source) advice(all repository) schedule.Advice {
@@ -173,7 +138,7 @@ func (s Source) addLaunchers(r *schedule.Rollout, all repository, isBrokenStack 
 	for i, d := range all.Directories {
 		text, err := json.Marshal(description{
 			Directory: d, Workspace: s.Workspace, Tool: s.Tool, Shared: r.Shared, HasBrokenStack: isBrokenStack[d.Stack],
-			Units: all.unitsReadBy(d), Nested: all.below(d.Name),
+			Units: all.unitsReadBy(d, all.knownReads), PossibleUnits: all.unitsReadBy(d, all.reads), Nested: all.below(d.Name),
 		})
 		file := filepath.Join(r.Shared, fmt.Sprintf("directory-%d.json", i))
 		if err == nil {

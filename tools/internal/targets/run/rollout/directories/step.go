@@ -36,7 +36,8 @@ type description struct {
 	Tool      provider.Tool
 	Shared    string // as in step.Request
 
-	Units          []string // in which Terragrunt may run a command on its behalf
+	Units          []string // in which Terragrunt runs a command on its behalf
+	PossibleUnits  []string // in which it may do so
 	Nested         []string // the deployed directories inside it
 	HasBrokenStack bool
 }
@@ -113,7 +114,11 @@ func (d *directory) serve(ctx context.Context) (response step.Response, err erro
 func (d *directory) path(name string) string { return filepath.Join(d.Workspace, name) }
 
 func unsavedName(d survey.Directory, environ process.Env) string {
-	return unsaved.Directory{Dir: d.Name, Program: d.Program, Workspace: cmp.Or(environ.Get(workspaceVariable), tfcli.DefaultWorkspace)}.Name()
+	return unsaved.Directory{Dir: d.Name, Program: d.Program, Workspace: jobWorkspace(environ)}.Name()
+}
+
+func jobWorkspace(environ process.Env) string {
+	return cmp.Or(environ.Get(workspaceVariable), tfcli.DefaultWorkspace)
 }
 
 // checkDeployable refuses what is known to be wrong before any command has run.
@@ -143,11 +148,12 @@ func (d *directory) refuseLocalState() error {
 }
 
 // lockDirectories keeps other steps of the run out of this directory. Terragrunt also runs `output` in the directories of a unit's
-// dependencies. Several steps may do so at once, unless it has to initialize that directory first.
+// dependencies. Several steps may read a directory at once, unless it has to be initialized first.
 func (d *directory) lockDirectories(ctx context.Context) error {
-	exclusive := map[string]bool{lockName(d.Name): true}
-	for _, name := range d.Units {
-		exclusive[lockName(name)] = !fsutil.Exists(d.initMark(name))
+	exclusive := map[string]bool{}
+	for _, name := range slices.Concat(d.Units, d.PossibleUnits, []string{d.Name}) {
+		onlyReads := name != d.Name || d.request.Action == step.Outputs
+		exclusive[lockName(name)] = !onlyReads || !fsutil.Exists(d.initMark(name))
 	}
 	return d.lock(ctx, exclusive)
 }

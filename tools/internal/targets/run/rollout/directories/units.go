@@ -1,16 +1,17 @@
 package directories
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
 // rendered is the part of `terragrunt render --json` that decides whether a unit may be applied. It is zero for a root module.
@@ -70,31 +71,32 @@ func (d *directory) isOnlyTemplate(ctx context.Context) (bool, error) {
 	return state.IsEmpty(), nil
 }
 
-// usesMocks reports whether a plan with some variables has a mock output that the team has not allowed for an apply.
-func (d *directory) usesMocks(unit rendered, variables map[string]json.RawMessage) bool {
+// mocksOf names the outputs that a plan may have taken from mocks, unless the team has allowed those for an apply. It is "" for none.
+func (d *directory) mocksOf(unit rendered) string {
 	isWarned := d.log.Log().WarnsOfMocks()
-	if !unit.isKnown {
-		return isWarned
+	if !unit.isKnown && isWarned {
+		return "a dependency"
 	}
-	for _, dep := range unit.Dependency {
+	for _, name := range slices.Sorted(maps.Keys(unit.Dependency)) {
+		dep := unit.Dependency[name]
 		reading, isRead := d.request.Known[d.unitOf(dep)]
-		var uses bool
+		isMocked := false
 		switch isUnread := dep.Skip || dep.Enabled != nil && !*dep.Enabled; {
 		case len(dep.Mocks) == 0:
 		case isUnread:
-			uses = !slices.Contains(dep.MockCommands, "apply")
+			isMocked = !slices.Contains(dep.MockCommands, "apply")
 		case !isRead:
-			uses = isWarned
+			isMocked = isWarned
 		case len(reading.Outputs) == 0:
-			uses = true
-		default: // Terragrunt may merge the mocks with the real outputs, and does not warn of that
-			uses = dep.fillsGaps(reading.Outputs, variables)
+			isMocked = true
+		case dep.mergedOutput(reading.Outputs) != "": // Terragrunt does not warn of that
+			return "dependency." + name + ".outputs." + dep.mergedOutput(reading.Outputs)
 		}
-		if uses {
-			return true
+		if isMocked {
+			return "dependency." + name
 		}
 	}
-	return false
+	return ""
 }
 
 // unitOf returns the directory of a dependency, relative to the workspace. Its path may name the unit's file.
@@ -106,21 +108,23 @@ func (d *directory) unitOf(dep dependency) string {
 	return name
 }
 
-// fillsGaps reports whether any variable contains the mock of an output that the dependency lacks.
-func (dep dependency) fillsGaps(outputs tfcli.Outputs, variables map[string]json.RawMessage) bool {
-	for name, mock := range dep.Mocks {
-		if _, isReal := outputs[name]; isReal || !dep.merges() {
-			continue
-		}
-		for _, value := range variables {
-			if text := bytes.Trim(mock, `"`); len(text) > 0 && bytes.Contains(value, text) {
-				return true
-			}
-		}
+// mergedOutput returns an output whose value Terragrunt takes, wholly or in part, from a mock although the dependency has outputs.
+// Nothing tells whether the unit uses it.
+func (dep dependency) mergedOutput(outputs tfcli.Outputs) string {
+	if !dep.Merges && (dep.Strategy == "" || dep.Strategy == "no_merge") {
+		return ""
 	}
-	return false
+	return xslices.Find(slices.Sorted(maps.Keys(dep.Mocks)), func(name string) bool {
+		output, isReal := outputs[name]
+		return !isReal || dep.Strategy == "deep_map_only" && lacksKeys(output.Value, dep.Mocks[name])
+	})
 }
 
-func (dep dependency) merges() bool {
-	return dep.Merges || dep.Strategy != "" && dep.Strategy != "no_merge"
+// lacksKeys reports whether two values are maps, and the mock has a key that the real one lacks, at any depth.
+func lacksKeys(value, mock json.RawMessage) bool {
+	var members, mocks map[string]json.RawMessage
+	if json.Unmarshal(value, &members) != nil || json.Unmarshal(mock, &mocks) != nil {
+		return false
+	}
+	return xslices.Any(maps.Keys(mocks), func(key string) bool { return members[key] == nil || lacksKeys(members[key], mocks[key]) })
 }

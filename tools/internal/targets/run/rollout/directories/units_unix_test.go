@@ -46,8 +46,8 @@ func TestMocksOfAppliedUnits(t *testing.T) {
 	d.merge(
 		d.unit("allowed", upstreamValue, dependsOn("../net", mockedValue, skips, `mock_outputs_allowed_terraform_commands = ["plan", "apply"]`)),
 		d.unit("skipped", upstreamValue, dependsOn("../net", mockedValue, skips)),
-		d.unit("merged", "dependency.up.outputs.extra", dependsOn("../net", mockedValue, merges)),
-		d.unit("unused", upstreamValue, dependsOn("../net", mockedValue, merges)),
+		d.unit("merged", "upper(dependency.up.outputs.extra)", dependsOn("../net", mockedValue, merges)),
+		d.unit("unused", upstreamValue, dependsOn("../net", `mock_outputs = { value = "mock" }`, merges)),
 	)
 	d.apply(d.plan(0, "allowed planned, merged planned, skipped planned, unused planned"), 1, "merged", "skipped")
 	d.expectValues("allowed=mock merged= skipped= unused=real")

@@ -190,8 +190,8 @@ func (r *Rollout) summarize(root *Root) (err error) {
 		root.Status = summary.Planned
 		root.Counts = tfcli.Count(root.Changes)
 	}
-	if record.HasMocks {
-		root.Note = "planned with mock outputs, so this plan is not applied"
+	if record.Mocks != "" {
+		root.Note = "planned with mocks for " + record.Mocks + ", so this plan is not applied"
 	}
 	if root.plan.Changes {
 		root.Extent = root.plan.Extent(root.Changes)

@@ -16,6 +16,9 @@ func (r *Rollout) Remainder(ctx context.Context) (left summary.Remainder) {
 		switch {
 		case root.isUnfinished():
 			left.Unfinished = append(left.Unfinished, root.Label)
+			if root.Stage != Ordinary && r.isUrgent(root) {
+				left.Hotfixes = append(left.Hotfixes, root.Label)
+			}
 		case root.Partial, root.Status == summary.Excluded:
 			left.Postponed = append(left.Postponed, root.Label)
 		}

@@ -34,6 +34,14 @@ func (r *Rollout) trialsOfProduction() (trials []trial) {
 	return trials
 }
 
+// isUrgent reports whether a root in production has a hotfix, or has to follow the hotfix or the new outputs of a root that this run has
+// applied. Any other applied upstream may only have got the same shared change that has failed elsewhere.
+func (r *Rollout) isUrgent(root *Root) bool {
+	return root.Stage == Hotfix || slices.ContainsFunc(r.Upstream.Transitive(root.Label), func(label string) bool {
+		return r.hasApplied(label) && (r.selected(label).Stage == Hotfix || r.selected(label).changesOutputs())
+	})
+}
+
 // awaitTrials lets a root in production wait for the ordinary roots, and reports whether it may go on.
 func (r *round) awaitTrials(root *Root) bool {
 	if root.Stage == Ordinary {
@@ -46,12 +54,10 @@ func (r *round) awaitTrials(root *Root) bool {
 		}
 	}
 	switch {
-	case failed == nil, root.Stage == Hotfix:
+	case failed == nil, r.isUrgent(root):
 		return true
 	case !root.approved:
 		return true // at most, it is planned again
-	case slices.ContainsFunc(r.Upstream.Transitive(root.Label), r.hasApplied):
-		return true // it must not keep the former outputs of that root
 	}
 	root.isHeld = true
 	root.set(summary.Skipped, "production waits until "+failed.Label+" no longer fails")

@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/model/inventory"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/step"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/targets/run/savedplan"
@@ -48,7 +49,11 @@ type Saved struct {
 	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
 	Base     string              `json:"base,omitempty"` // as in Rollout
 
-	Unordered map[string][]string `json:"unordered,omitempty"` // likewise
+	// A job with other variables may find other dependencies among plain directories.
+
+	Order     []graph.Node        `json:"order,omitempty"`
+	Upstream  graph.Upstream      `json:"upstream,omitempty"`
+	Unordered map[string][]string `json:"unordered,omitempty"`
 
 	dir string
 }
@@ -172,8 +177,9 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 	}
 	s := Saved{Schema: schema, Roots: map[string]savedRoot{}, Deleted: r.Deleted, Revision: r.Revision, Orphaned: r.Orphans, Base: r.Base}
-	s.Unordered = r.Unordered
+	s.Upstream, s.Unordered = r.Upstream, r.Unordered
 	for _, root := range r.Roots {
+		s.Order = append(s.Order, root.Node)
 		sums := map[string]string{}
 		for name, file := range root.plan.Archives {
 			sums[name] = filepath.Base(file)

@@ -28,8 +28,9 @@ type Criteria struct {
 	Patterns []string
 	Caller   string // the directory that patterns are relative to
 
-	Changed string   // a revision
-	Pending []string // with Changed, roots that are selected with their readers, even if they have not changed
+	Changed  string   // a revision
+	Pending  []string // with Changed, roots that are selected with their readers, even if they have not changed
+	Reverted []string // with Changed, further commits to compare with
 	// Options returns the tool and what is known of remote modules, for Changed.
 	Options func() (config.Options, error)
 
@@ -147,6 +148,16 @@ func (s *Selection) keepChanged(ctx context.Context, bazel *graph.Bazel, c Crite
 	change.Caller = c.Caller
 	s.Change = change
 	s.reasons = change.Select(s.Graph)
+	for _, commit := range c.Reverted {
+		reverted, err := changed.Since(ctx, bazel.Workspace, commit, options)
+		if err != nil {
+			return err
+		}
+		reverted.Caller = c.Caller
+		for label, reason := range reverted.Select(s.Graph) {
+			s.reasons[label] = cmp.Or(s.reasons[label], reason)
+		}
+	}
 	if err := s.addPending(c); err != nil {
 		return err
 	}

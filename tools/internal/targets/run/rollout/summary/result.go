@@ -88,6 +88,7 @@ type Summary struct {
 type Remainder struct {
 	Unfinished []string // not applied, or applied before an output that they may read has changed. They fail the apply
 	Postponed  []string // targeted or excluded, as the team has asked
+	Hotfixes   []string // those of Unfinished that are in production, and that a failure elsewhere must not hold in the next run either
 }
 
 // JSONFile is the name of a saved Summary.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
@@ -38,6 +39,7 @@ type Root struct {
 	Module  string            `json:"module,omitempty"`
 	State   stateaddr.Address `json:"state,omitzero"`   // according to the code
 	Located stateaddr.Address `json:"located,omitzero"` // with the job's environment; zero until CI has applied the root
+	Hotfix  bool              `json:"hotfix,omitempty"` // it is pending, and as summary.Remainder.Hotfixes says
 }
 
 // Snapshot returns the roots as the code described them.
@@ -57,6 +59,11 @@ func (r LastApply) Located() map[string]stateaddr.Address {
 		addresses[label] = root.Located
 	}
 	return addresses
+}
+
+// Hotfixes returns the labels of the roots with Root.Hotfix.
+func (r LastApply) Hotfixes() []string {
+	return xslices.Filter(r.Pending, func(label string) bool { return r.Roots[label].Hotfix })
 }
 
 // Planning is a run that has tried to plan all selected roots.
@@ -120,7 +127,8 @@ func (r LastApply) Leaving(started LastApply, left summary.Remainder) LastApply 
 	}
 	maps.Copy(roots, r.Roots)
 	for _, label := range pending {
-		if root, isRecorded := started.Roots[label]; isRecorded {
+		root, isRecorded := started.Roots[label]
+		if root.Hotfix = slices.Contains(left.Hotfixes, label); isRecorded || root.Hotfix {
 			roots[label] = root
 		} else {
 			delete(roots, label)

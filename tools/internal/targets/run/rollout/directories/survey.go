@@ -1,0 +1,69 @@
+package directories
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/survey"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/shortcommand"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/ci"
+)
+
+// survey returns all deployed directories, with the changes that concern a request.
+func (s Source) survey(ctx context.Context, q ci.Request) (all repository, err error) {
+	base := q.Changed
+	if q.Recorded == nil && base != "" {
+		if base, err = changed.MergeBase(ctx, s.Workspace, base); err != nil {
+			return all, err
+		}
+	}
+	answer, err := s.askLock(ctx, q, base, q.From == "") // the job that has planned has printed the warnings
+	if all = newRepository(answer); err != nil || q.Recorded == nil {
+		return all, err
+	}
+	for _, commit := range q.Recorded.Reverted {
+		if answer, err = s.askLock(ctx, q, commit, false); err != nil {
+			return all, err
+		}
+		for _, other := range answer.Directories {
+			if d := all.byName[other.Name]; d != nil {
+				d.Reason, d.IsOwn = cmp.Or(d.Reason, other.Reason), d.IsOwn || other.IsOwn
+			}
+		}
+	}
+	for _, name := range q.Recorded.Hotfixes {
+		if d := all.byName[name]; d != nil {
+			d.IsOwn = true
+		}
+	}
+	return all, nil
+}
+
+// askLock runs `tflock --changed`.
+func (s Source) askLock(ctx context.Context, q ci.Request, base string, showsWarnings bool) (answer survey.Survey, err error) {
+	args := []string{"--changed", "--json", "--" + survey.Flag, "--base=" + base}
+	for _, pattern := range q.Patterns {
+		args = append(args, "--root="+pattern)
+	}
+	for _, pattern := range q.Ignore {
+		args = append(args, "--ignore="+pattern)
+	}
+	if !showsWarnings {
+		args = append(args, "--quiet")
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(s.Workspace, shortcommand.Dir, shortcommand.Lock), args...)
+	cmd.Env, cmd.Stderr = s.Environ, s.Stderr
+	out, err := cmd.Output()
+	if err == nil {
+		err = tfcli.DecodeOutput(out, &answer) // a script around Bazel may print its own lines
+	}
+	if err != nil {
+		return answer, fmt.Errorf("cannot list the directories, because `%s --changed` has failed: %w", shortcommand.Lock, err)
+	}
+	return answer, nil
+}
