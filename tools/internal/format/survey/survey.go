@@ -6,6 +6,9 @@ import "rules_tf_mirror/tools/internal/format/stateaddr"
 // Flag is the hidden flag with which `tflock --changed --json` prints a Survey instead of its list.
 const Flag = "survey"
 
+// UnknownBackend is Directory.Backend if only a run can tell the type.
+const UnknownBackend = "unknown"
+
 // Survey describes every deployed directory, whether or not it has changed, and whether or not --root selects it.
 type Survey struct {
 	Directories []Directory // each after its Upstream and Likely directories
@@ -16,7 +19,7 @@ type Survey struct {
 type Directory struct {
 	Name    string
 	Program string   // terraform, tofu or terragrunt
-	Backend string   // its type, or "unknown"
+	Backend string   // its type, or UnknownBackend
 	Stack   string   `json:",omitempty"` // the directory of the stack file that generates it
 	Targets []string `json:",omitempty"` // the root targets that deploy it
 

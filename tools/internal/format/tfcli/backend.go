@@ -55,6 +55,9 @@ func (b Backend) StateFile(workspace string) string {
 // IsHosted reports whether HCP Terraform or a similar service names the workspaces and keeps the plans.
 func (b Backend) IsHosted() bool { return b.Type == Cloud || b.Type == Remote }
 
+// WritesAtInit reports whether the first init locks and writes an empty state, which a job that can only read cannot do.
+func (b Backend) WritesAtInit() bool { return b.Type == "gcs" || b.Type == "azurerm" }
+
 // InitializedBackend is terraform's record of the initialized backend. init compares the configuration with it, and stops or
 // migrates the state if they differ.
 type InitializedBackend struct {

@@ -23,6 +23,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/survey"
 	"rules_tf_mirror/tools/internal/format/tfversions"
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/lock/buildtree"
@@ -63,7 +64,7 @@ type Directory struct {
 }
 
 // UnknownBackend is Directory.Backend if only a run can tell the type.
-const UnknownBackend = "unknown"
+const UnknownBackend = survey.UnknownBackend
 
 // Selection has the deployed directories of a workspace, and the reason for each that is selected.
 type Selection struct {

@@ -131,7 +131,8 @@ func (r *Reader) commitsOf(branch string) (commits []string) {
 // only the lock target gives dev the latest commit.
 //
 // Otherwise it returns a warning for the calls that get a commit although their directory has no block for it, and no hand-written entry
-// covers them. If no commit can be selected for such a call, it returns ErrUnrecorded.
+// covers them. If no commit can be selected for such a call, it returns ErrUnrecorded. After any other error in selecting one, such as an
+// invalid record, it passes over the call without a warning.
 func (r *Reader) CheckBranches(calls []Call, plans bool) (warning string, _ error) {
 	var lines []string
 	for _, c := range calls {

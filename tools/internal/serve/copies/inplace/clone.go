@@ -17,8 +17,8 @@ type Clone map[string]bool
 // copy of a Git source, because the .git of an archive could configure commands.
 func ReadClone(ctx context.Context, dir string) Clone { return ReadCopyOfClone(ctx, dir, dir) }
 
-// ReadCopyOfClone asks Git which files of the HEAD of clone are unchanged in dir, into which they were copied without .git. It returns nil
-// if clone is no Git clone, or Git fails.
+// ReadCopyOfClone maps each file of the HEAD of clone to whether it is unchanged in dir, into which it was copied without .git. Git uses
+// the clone's own index for that. It returns nil if clone is no Git clone, or Git fails.
 func ReadCopyOfClone(ctx context.Context, clone, dir string) Clone {
 	gitDir, err := filepath.Abs(filepath.Join(clone, ".git"))
 	if err != nil || !fsutil.Exists(gitDir) {

@@ -163,7 +163,7 @@ func (l *Locked) expectModule(factors selection.Factors, call config.Call, sourc
 // directory uses. find returns the requirement's blocks in a record. If fewer than two versions are allowed, f stays as it is. If the
 // directory already has an allowed version that is in use, Matching stays as it is, except under --locked. If the lock target does not see
 // the requirement, a Matching that is set stays, and an empty one becomes the newest candidate of records.Reader.Ask. expect makes the slow
-// forecast, and returns the error of Ask.
+// forecast, and returns the error of Ask. The version that Ask names stays in Mirrored even if it is unused.
 func (l *Locked) expect(f selection.Factors, dir string, find func(*tfversions.Record) tfversions.Blocks) (selection.Factors, error) {
 	allowed := f.Allowed()
 	if len(allowed) < 2 {

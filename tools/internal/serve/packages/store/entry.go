@@ -180,7 +180,8 @@ func (s *Store) fillFromAny(ctx context.Context, e entry) error {
 
 // fillFrom verifies an archive, unpacks it into the directory KEY.next, adds the stamp, and then puts the result in the entry's place.
 // Until then the old files stay, because a running apply may need them. Afterwards they are deleted. KEY.next is a fixed name, so that the
-// next command removes what a killed one has left.
+// next command removes what a killed one has left. If the two directories cannot be exchanged atomically, the old entry goes first, so an
+// error can leave none.
 func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	scratch := e.dir + scratchSuffix
 	if err := discard(scratch); err != nil {

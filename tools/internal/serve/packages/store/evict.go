@@ -69,8 +69,8 @@ func Keep(ctx context.Context, file string) inuse.Guard {
 	return inuse.Guard{Dir: e.dir}
 }
 
-// entryOf returns the store entry that contains file, after resolving symbolic links. It recognizes an entry by its file KEY.lock, so it
-// finds none in an unpacked bundle.
+// entryOf returns the store entry whose unpacked files contain file, after resolving symbolic links. It recognizes an entry by its file
+// KEY.lock, so it finds none in an unpacked bundle.
 func entryOf(file string) (_ entry, isInStore bool) {
 	for path := fsutil.RealPath(file); path != filepath.Dir(path); path = filepath.Dir(path) {
 		dir := filepath.Dir(path)

@@ -74,7 +74,7 @@ func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []s
 	input := bufio.NewReader(c.Stdin)
 	confirm := func(again bool) bool {
 		if c.AutoApprove {
-			if isPipeline := c.OnUnsaved != nil; again && isPipeline { // whose user has passed no flag
+			if isPipeline := c.OnApplied != nil; again && isPipeline { // whose user has passed no flag
 				c.Say("the approval covers only the reviewed plans. The new plans need a review")
 			} else if again {
 				c.Say("--auto-approve covers only the plans in %s. The new plans need a review; --out saves them", c.From)

@@ -24,6 +24,8 @@ type Recorded struct {
 	Outside  map[string]string // the versions of the states that the roots read beyond their scope; only for plain directories
 	// ObserveOutside receives the versions that those states have now.
 	ObserveOutside func(map[string]string)
+	// ObserveUncommitted receives the plain directories whose plans may differ from those of HEAD, because the checkout has edits.
+	ObserveUncommitted func(labels []string)
 }
 
 // over completes the record with what the code of the base says. The record wins, since it has what was applied.

@@ -32,10 +32,16 @@ func TestEmptyPlansNeedNoApproval(t *testing.T) {
 	p := newPipeline(t)
 	p.states = map[string]string{"//db:tf": "db", "//app:tf": "app"}
 	p.statuses = map[string]summary.Status{"//db:tf": summary.Unchanged, "//app:tf": summary.Excluded}
+	first := p.plan()
+	p.equal(strings.Contains(p.log.String(), idOf(first.archive)), true) // only an approved job can write the first record
+	p.apply(first, nil)
+	recorded := p.sh("git -C origin for-each-ref refs/applied")
+
+	p.commit()
 	plans := p.plan()
 	p.equal(strings.Contains(p.log.String(), idOf(plans.archive)), false)
 	p.must(p.approved(plans).apply(t.Context())) // a manual job can be started all the same
-	p.equal(p.sh("git -C origin for-each-ref refs/applied"), "")
+	p.equal(p.sh("git -C origin for-each-ref refs/applied"), recorded)
 }
 
 func TestRecordOfAnotherKind(t *testing.T) {

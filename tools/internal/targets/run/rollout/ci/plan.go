@@ -13,7 +13,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"rules_tf_mirror/tools/internal/format/survey"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/xslices"
 	"rules_tf_mirror/tools/internal/targets/model/deployment"
 	"rules_tf_mirror/tools/internal/targets/run/rollout"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
@@ -95,19 +98,27 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	if last.IsBase() {
 		t.Base = last.Commit
 	}
-	if slices.ContainsFunc(planning.Summary.Roots, needsApply) {
-		t.Roots = len(planning.Summary.Roots)
+	results := planning.Summary.Roots
+	hasWork := slices.ContainsFunc(results, needsApply)
+	lacksRecord := j.reasonToPlanAll(ctx, last, s) != "" // so the next run would plan every root again, and offer to undo any drift
+	if (hasWork || lacksRecord) && xslices.Count(results, isBeyondApproval) < len(results) {
+		t.Roots = len(results)
 	}
 	id, err := j.seal(s.Out, t)
 	switch {
 	case err != nil:
 		return errors.Join(errPlans, err)
-	case len(planning.Summary.Roots) == 0:
+	case len(results) == 0:
 		j.announce("No root is affected, so there is nothing to approve. For a change that no commit shows, such as a secret, pass `--all`.")
 		return nil
+	case t.Roots == 0 && errPlans != nil: // a job that waits for a reviewer would hold up the run with the fix
+		j.announce("All plans have failed, so there is nothing to approve.")
+		return errPlans
 	case t.Roots == 0:
 		j.announce("No plan has changes, so there is nothing to approve.")
 		return nil
+	case !hasWork:
+		j.announce("No plan has changes. Approve them all the same, which records this commit, so that later runs plan only what changes.")
 	case errPlans != nil:
 		j.announce("**Some plans have failed.** You can approve the others. The failed roots and their dependents then stay pending. " +
 			"The approved job also initializes their backends, which a new state on gcs or azurerm needs before it can be planned.")
@@ -122,6 +133,14 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 // needsApply reports whether the apply job has anything to do for a root.
 func needsApply(r summary.Result) bool {
 	return r.Encrypts || r.Status != summary.Unchanged && r.Status != summary.Excluded
+}
+
+// isBeyondApproval reports whether a plan has failed in a way that the apply job cannot help. That job can override a check, and its
+// credentials can initialize a new state.
+func isBeyondApproval(r summary.Result) bool {
+	backend := tfcli.Backend{Type: cmp.Or(r.State.Backend, r.Backend, survey.UnknownBackend)}
+	mayNeedInit := backend.WritesAtInit() || backend.Type == survey.UnknownBackend
+	return r.Status == summary.Failed && !r.Checks.Block() && !mayNeedInit
 }
 
 // ErrOtherKind says that a record is that of root targets and the pipeline deploys directories, or the reverse.
@@ -146,10 +165,15 @@ func (j Job) planSince(ctx context.Context, last record.LastApply, s Selection) 
 	}
 	request := Request{Verb: "plan", Patterns: s.Patterns, Ignore: s.Ignore, Out: s.Out, Located: last.Located(), Recorded: &rollout.Recorded{
 		Roots: last.Snapshot(), Located: last.Located(), Commit: last.Commit, Pending: last.Pending, Outside: last.Outside,
-		Hotfixes: last.Hotfixes(), ObserveOutside: func(versions map[string]string) { p.Outside = versions },
+		ObserveUncommitted: func(labels []string) { p.Uncommitted = labels },
+		Hotfixes:           last.Hotfixes(), ObserveOutside: func(versions map[string]string) { p.Outside = versions },
 		Observe: func(before, now deployment.Snapshot) { p.Before, p.Now = before, now },
 	}}
-	if reason := j.reasonToPlanAll(ctx, last, s); reason == "" {
+	reason := j.reasonToPlanAll(ctx, last, s)
+	if s.All {
+		reason = cmp.Or(reason, "this run has --all")
+	}
+	if reason == "" {
 		request.Changed = last.Commit
 		if request.Recorded.Reverted, err = j.revertedCommits(ctx, last.Commit); err != nil {
 			return p, err
@@ -181,8 +205,6 @@ func (j Job) reasonToPlanAll(ctx context.Context, last record.LastApply, s Selec
 		return "the last apply is not known to be complete"
 	case last.Scope != s.scope():
 		return "the last apply had other patterns, tags or settings"
-	case s.All:
-		return "this run has --all"
 	}
 	return ""
 }

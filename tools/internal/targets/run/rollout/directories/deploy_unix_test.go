@@ -39,6 +39,12 @@ func TestChain(t *testing.T) {
 	d.merge(d.root("other", `"other"`))
 	d.apply(d.plan(0, "other planned"), 0)
 
+	// An edit that is not committed is applied, but not recorded as the commit.
+	d.Replace("live/other/main.tf", `value = "other"`, `value = "uncommitted"`)
+	d.apply(d.plan(0, "other planned"), 0, "other")
+	d.sh("git checkout -q .")
+	d.apply(d.plan(0, "other planned"), 0)
+
 	// A typo in a reader that has to wait fails the pull request.
 	d.commit(d.root("new", `"new"`), d.reader("typo", "new", "output \"more\" { value = var.undeclared }\n"))
 	d.preview(1, "new planned, typo failed")
@@ -109,6 +115,7 @@ func TestRefusals(t *testing.T) {
 	d.expectValues("first=first invalid= moved=renamed values=")
 
 	d.merge(sources{"live/copy": "", "live/local": "", "live/invalid": ""})
+	d.equal(d.plan(1, "values failed").id, "") // nothing could be applied
 	d.flags = []string{"--ignore=live/values/prod.tfvars"}
 	d.plan(0, "values planned")
 

@@ -165,9 +165,10 @@ func (h *deployHistory) round(broken string) bool {
 		}
 	}
 	if plans.id == "" {
-		h.equal(plans.code, 0)
-		h.expectCurrent(plans)
-		return false
+		if plans.code == 0 {
+			h.expectCurrent(plans)
+		}
+		return plans.code != 0
 	}
 	result := h.job("TF_VAR_broken=" + broken + " tfdeploy apply --approve=" + plans.id)
 	if result.code < 0 || result.code > 1 { // as the manual says for a job that was killed

@@ -162,7 +162,7 @@ func (d *directory) explainInit(err error) error {
 	switch {
 	case d.log.Log().LacksWorkspace():
 		return d.refuseMissingWorkspace()
-	case d.Backend == "gcs" || d.Backend == "azurerm":
+	case tfcli.Backend{Type: d.Backend}.WritesAtInit():
 		return fmt.Errorf("%w. If %s is new, note that the first init writes an empty state on %s, which a job that can only read cannot do. "+
 			"After the merge, approve the run on the default branch, whose apply job initializes it", err, d.Name, d.Backend)
 	}

@@ -70,7 +70,7 @@ func (all repository) roots(reasons map[string]string, upstream graph.Upstream) 
 		if nearest[d.Name] = slices.Compact(after); reasons[d.Name] == "" || !isInScope(d) {
 			continue
 		}
-		result := summary.Result{Label: d.Name, After: nearest[d.Name], Reason: reasons[d.Name]}
+		result := summary.Result{Label: d.Name, After: nearest[d.Name], Reason: reasons[d.Name], Backend: d.Backend}
 		roots = append(roots, &schedule.Root{Result: result, Stage: stageOf(d)})
 		nearest[d.Name] = []string{d.Name}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/survey"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci"
@@ -41,7 +43,26 @@ func (s Source) survey(ctx context.Context, q ci.Request) (all repository, err e
 			d.IsOwn = true
 		}
 	}
-	return all, nil
+	return all, s.observeUncommitted(ctx, q)
+}
+
+// observeUncommitted keeps the record from claiming that a directory is as HEAD describes it, if the checkout has other code for it.
+func (s Source) observeUncommitted(ctx context.Context, q ci.Request) error {
+	if edits, err := (git.Runner{Dir: s.Workspace}).Run(ctx, "status", "--porcelain", "--untracked-files=normal"); err != nil || edits == "" {
+		return err
+	}
+	answer, err := s.askLock(ctx, q, "HEAD", false)
+	var names []string
+	for _, d := range answer.Directories {
+		if d.Reason != "" && isInScope(d) {
+			names = append(names, d.Name)
+		}
+	}
+	if len(names) > 0 {
+		s.Say("warning: these are planned with changes that are not committed, so they stay pending after the apply: %s", printable.Few(names))
+	}
+	q.Recorded.ObserveUncommitted(names)
+	return err
 }
 
 // askLock runs `tflock --changed`.

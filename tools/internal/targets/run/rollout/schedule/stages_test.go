@@ -15,12 +15,14 @@ func TestProductionFollowsTheOthers(t *testing.T) {
 		upstream      *Root // which this run has applied
 		want          bool
 	}{
-		"dev is applied":               {before: summary.Planned, after: summary.Applied, stage: Production, want: true},
-		"dev waits":                    {before: summary.Waiting, after: summary.Planned, stage: Production, want: true},
-		"its apply fails":              {before: summary.Planned, after: summary.Failed, stage: Production},
-		"its plan has failed":          {before: summary.Failed, after: summary.Planned, stage: Production},
-		"hotfix":                       {before: summary.Planned, after: summary.Failed, stage: Hotfix, want: true},
-		"upstream has a hotfix":        {before: summary.Planned, after: summary.Failed, stage: Production, upstream: &Root{Stage: Hotfix}, want: true},
+		"dev is applied":      {before: summary.Planned, after: summary.Applied, stage: Production, want: true},
+		"dev waits":           {before: summary.Waiting, after: summary.Planned, stage: Production, want: true},
+		"its apply fails":     {before: summary.Planned, after: summary.Failed, stage: Production},
+		"its plan has failed": {before: summary.Failed, after: summary.Planned, stage: Production},
+		"hotfix":              {before: summary.Planned, after: summary.Failed, stage: Hotfix, want: true},
+		"upstream has a hotfix": {
+			before: summary.Planned, after: summary.Failed, stage: Production, upstream: &Root{Stage: Hotfix}, want: true,
+		},
 		"upstream has the same change": {before: summary.Planned, after: summary.Failed, stage: Production, upstream: &Root{settled: true}},
 		"dev depends on prod":          {before: summary.Failed, after: summary.Failed, stage: Production, isLate: true, want: true},
 	} {

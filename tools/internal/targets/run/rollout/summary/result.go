@@ -48,6 +48,7 @@ type Result struct {
 	Reason  string            `json:"reason,omitempty"` // for which --changed selects it
 	Status  Status            `json:"status,omitempty"`
 	State   stateaddr.Address `json:"state,omitzero"`
+	Backend string            `json:"backend,omitempty"` // of a plain directory, by its code. State is known only after its plan
 	Partial bool              `json:"partial,omitempty"` // the plan has -target or a similar flag
 	Note    string            `json:"note,omitempty"`
 	Checks  usercheck.Results `json:"checks,omitempty"`

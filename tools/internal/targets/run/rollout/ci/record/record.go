@@ -72,6 +72,7 @@ type Planning struct {
 	Before, Now   deployment.Snapshot
 	Summary       summary.Summary
 	Outside       map[string]string
+	Uncommitted   []string // the roots that were planned with edits which Commit lacks
 }
 
 // Started returns the record for the time in which the plans are applied. All selected roots are pending, and no root is forgotten. A root
@@ -96,7 +97,8 @@ func (r LastApply) Started(p Planning) LastApply {
 	return LastApply{Schema: schema, Commit: p.Commit, Scope: p.Scope, Roots: roots, Pending: pending, Outside: p.Outside}
 }
 
-// Completed returns the record for the time after all plans are applied. It drops the deleted roots.
+// Completed returns the record for the time after all plans are applied. It drops the deleted roots. A root that was targeted, or
+// planned with uncommitted edits, stays pending.
 func (r LastApply) Completed(p Planning) LastApply {
 	roots := map[string]Root{}
 	for label := range p.Now.Addresses {
@@ -106,15 +108,15 @@ func (r LastApply) Completed(p Planning) LastApply {
 			roots[label] = rootOf(p.Now, label, stateaddr.Address{})
 		}
 	}
-	var targeted summary.Remainder
+	var left summary.Remainder
 	for _, result := range p.Summary.Roots {
 		roots[result.Label] = rootOf(p.Now, result.Label, cmp.Or(result.State, r.Roots[result.Label].Located))
-		if result.Partial {
-			targeted.Postponed = append(targeted.Postponed, result.Label)
+		if result.Partial || slices.Contains(p.Uncommitted, result.Label) {
+			left.Postponed = append(left.Postponed, result.Label)
 		}
 	}
 	completed := LastApply{Schema: schema, Commit: p.Commit, Complete: true, Scope: p.Scope, Roots: roots, Outside: p.Outside}
-	return completed.Leaving(r.Started(p), targeted)
+	return completed.Leaving(r.Started(p), left)
 }
 
 // Leaving takes the result of Completed, and returns the record for an apply that has left some roots pending. Those keep the addresses
