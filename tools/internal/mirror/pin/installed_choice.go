@@ -35,7 +35,7 @@ type InstalledDifference struct {
 // InstalledDifferences returns, in order, where a plan differs from that of a fresh checkout because of what init has installed. It looks
 // only at the consumers for which counts is true, and sends requests only if they keep something. The catalog stays as it is.
 func (c *Catalog) InstalledDifferences(ctx context.Context, p *Plan, counts func(*Consumer) bool) (all []InstalledDifference, err error) {
-	kept := c.chooserFor(p).chosenVersions(p)
+	kept := p.chosenVersions(c.chooserFor(p))
 	maps.DeleteFunc(kept, func(at usePlace, v chosenVersion) bool { return !v.isInstalled || !counts(p.Consumers[at.consumer]) })
 	if len(kept) == 0 {
 		return nil, nil
@@ -45,7 +45,7 @@ func (c *Catalog) InstalledDifferences(ctx context.Context, p *Plan, counts func
 	if err != nil {
 		return nil, err
 	}
-	fresh := trial.chooserFor(freshPlan).chosenVersions(freshPlan)
+	fresh := freshPlan.chosenVersions(trial.chooserFor(freshPlan))
 	for at, v := range kept {
 		// If a fresh checkout lacks the requirement, it has another version of the module that brings it, and that module is listed.
 		if other, isRequired := fresh[at]; isRequired && other.version != v.version {
@@ -82,7 +82,7 @@ type chosenVersion struct {
 
 // chosenVersions returns what a plan gives each provider, registry module and Git branch of each consumer. An installed version is included
 // even if it has failed, because a later run would keep it without asking.
-func (c chooser) chosenVersions(p *Plan) map[usePlace]chosenVersion {
+func (p *Plan) chosenVersions(c chooser) map[usePlace]chosenVersion {
 	all := map[usePlace]chosenVersion{}
 	for i, consumer := range p.Consumers {
 		if !consumer.hasConfig() {
