@@ -127,7 +127,7 @@ func (s *scope) mayReadMore(g Guess) bool {
 	}
 	if _, isKnown := s.readsMore[g]; !isKnown {
 		mayBeDirectory := path.Ext(cmp.Or(g.Glob, g.Dir)) == ""
-		s.readsMore[g] = mayBeDirectory || xslices.Any(s.Tracked.All(), readsFurther)
+		s.readsMore[g] = mayBeDirectory || xslices.Any(s.Tracked.Within(g.Dir), readsFurther)
 	}
 	return s.readsMore[g]
 }

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -26,11 +27,19 @@ func (f TrackedFiles) Has(file string) bool {
 	return isListed && filepath.IsAbs(file)
 }
 
-// All yields the absolute path of each file.
-func (f TrackedFiles) All() iter.Seq[string] {
+// Within yields the absolute path of each file at or below a real path.
+func (f TrackedFiles) Within(top string) iter.Seq[string] {
+	prefix := fsutil.Relative(f.dir, top)
+	if fsutil.IsWithin(top, f.dir) {
+		prefix = ""
+	}
+	start, _ := slices.BinarySearch(f.names, prefix)
 	return func(yield func(string) bool) {
-		for _, name := range f.names {
-			if !yield(filepath.Join(f.dir, name)) {
+		for _, name := range f.names[start:] {
+			if !strings.HasPrefix(name, prefix) {
+				return
+			}
+			if isWithin := prefix == "" || name == prefix || name[len(prefix)] == '/'; isWithin && !yield(filepath.Join(f.dir, name)) {
 				return
 			}
 		}
