@@ -5,7 +5,7 @@
 //
 //  1. Read the deployed directories, with the files and the states that each may read (deployed.go).
 //  2. Find the changed files of each (files.go): those that its directories own (owners.go), and those that its paths name (query.go).
-//  3. Add the changed versions (versions.go), and the files that nothing claims (reasons.go). A script may pass those (scripts.go), or a
+//  3. Add the changed versions (versions.go), and the files that nothing owns (reasons.go). A script may pass those (scripts.go), or a
 //     build may make others of them (builds.go).
 //  4. Add the readers of the selected states (graph.go), and sort the list by the same dependencies (order.go).
 //

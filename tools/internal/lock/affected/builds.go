@@ -21,12 +21,13 @@ import (
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
-// untracked is a path in the repository that a directory may read, and that Git does not track.
+// untracked is a path in the repository that a directory may read, and where a build may put files that Git does not track.
 type untracked struct {
 	name string
 	// isEvident says that a function reads it, or that it has the name of a package. Any other text, such as "secret/app", counts as a
-	// path only if Git ignores it.
+	// path only if Git ignores it. So does a directory with tracked files.
 	isEvident bool
+	mayBeSite bool // a fileset lists it
 }
 
 // packageEnding matches the extension of what builds commonly make.
@@ -35,30 +36,60 @@ var packageEnding = lazyregexp.New(`\.(zip|jar|war|whl|tar|tgz|gz|wasm|nupkg)\b`
 // neverBuilt matches what Git ignores for other reasons. The key of a state, for example, looks like a path.
 var neverBuilt = lazyregexp.New(`\.(tfstate|tfvars|tfplan|log)$`)
 
-// builtFrom returns a reason for each directory whose plan may use what a build makes of some changed files. Nothing says which files
+// buildSources returns a changed file that a build may take, and a changed page that the generator of a website may take. Either may be
+// empty. That one directory reads a file does not keep a build from taking it for another.
+func (f *files) buildSources() (code, page string) {
+	isUsed := map[string]bool{}
+	for _, d := range f.deployed {
+		for _, dir := range f.modulesOf(d) {
+			isUsed[f.realPath(dir)] = true
+		}
+	}
+	for _, file := range f.changes.Changed {
+		switch {
+		case isUsed[f.owners.of(file)] || f.isExempt(file):
+		case f.kinds[file] == data && !f.configuresTool(file) && !holdsValues(file):
+			code = cmp.Or(code, file)
+		case f.kinds[file] == documentation && slices.Contains([]string{".md", ".rst", ".adoc"}, path.Ext(file)):
+			page = cmp.Or(page, file)
+		}
+	}
+	return code, page
+}
+
+// built returns a reason for each directory whose plan may use what a build makes of the changed files. Nothing says which files
 // a build takes, so any of them may have changed any untracked file, or the result of any program.
-func (f *files) builtFrom(ctx context.Context, sources []string) map[string]string {
-	if len(sources) == 0 {
+func (f *files) built(ctx context.Context) map[string]string {
+	code, page := f.buildSources()
+	if code == "" && page == "" {
 		return nil
 	}
-	isUntracked, reads := once.Memoize(f.isUntracked), map[string][]untracked{}
+	trackingOf, reads := once.Memoize(f.trackingOf), map[string][]untracked{}
 	var doubtful []string
 	for _, d := range f.deployed {
-		reads[d.name] = f.untrackedOf(d, isUntracked)
+		reads[d.name] = f.untrackedOf(d, trackingOf)
+		if code == "" {
+			reads[d.name] = xslices.Filter(reads[d.name], func(u untracked) bool { return u.mayBeSite })
+			for i := range reads[d.name] { // or else each README would select the reader of an empty directory
+				reads[d.name][i].isEvident = false
+			}
+		}
 		for _, u := range reads[d.name] {
 			if !u.isEvident {
 				doubtful = append(doubtful, u.name)
 			}
 		}
 	}
-	isIgnored, change, reasons := f.ignoredByGit(ctx, doubtful), f.changes.Describe(sources[0]), map[string]string{}
+	isIgnored, change, reasons := f.ignoredByGit(ctx, doubtful), f.changes.Describe(cmp.Or(code, page)), map[string]string{}
 	for _, d := range f.deployed {
-		if built := xslices.Find(reads[d.name], func(u untracked) bool { return u.isEvident || isIgnored(u.name) }).name; built != "" {
+		switch built := xslices.Find(reads[d.name], func(u untracked) bool { return u.isEvident || isIgnored(u.name) }).name; {
+		case built != "":
 			debuglog.Print("a directory reads an untracked path", "directory", d.name, "path", f.relative(built))
 			reasons[d.name] = change + ", and a build may make " + f.relative(built) + " of it"
-		} else if d.runsProgram {
+		case code == "":
+		case d.runsProgram:
 			reasons[d.name] = change + `, and a data "external" block may read it`
-		} else if len(d.targets) > 0 { // only Bazel knows their inputs
+		case len(d.targets) > 0: // only Bazel knows their inputs
 			reasons[d.name] = change + ", and " + d.targets[0] + " may use it"
 		}
 	}
@@ -66,13 +97,17 @@ func (f *files) builtFrom(ctx context.Context, sources []string) map[string]stri
 }
 
 // untrackedOf returns the untracked paths of a directory, except for those that its own configuration writes.
-func (f *files) untrackedOf(d *deployed, isUntracked func(query) bool) (all []untracked) {
+func (f *files) untrackedOf(d *deployed, trackingOf func(query) tracking) (all []untracked) {
 	add := func(isEvident bool, places ...query) {
-		isWritten := func(w config.Written) bool { return !w.IsGuess && filepath.Base(w.File) == path.Base(places[0].name) }
-		isTracked := slices.ContainsFunc(places, func(q query) bool { return !isUntracked(q) })
-		mayBeBuilt := isEvident || !neverBuilt.MatchString(places[0].name)
-		if mayBeBuilt && !isTracked && !slices.ContainsFunc(d.written, isWritten) {
-			all = append(all, untracked{places[0].name, isEvident || packageEnding.MatchString(path.Ext(places[0].name))})
+		q, tracked := places[0], slices.Max(xslices.Map(places, trackingOf))
+		isPackage := packageEnding.MatchString(path.Ext(q.name)) || packageEnding.MatchString(q.ending())
+		// The source of an archive often lies in the directory of its output.
+		isOutput := (isPackage || !isEvident) && slices.ContainsFunc(d.written, func(w config.Written) bool {
+			return !w.IsGuess && slices.ContainsFunc(places, func(q query) bool { return q.name == filepath.ToSlash(w.File) })
+		})
+		if mayBeBuilt := isEvident || !neverBuilt.MatchString(q.name); mayBeBuilt && tracked != notBuilt && !isOutput {
+			isEvident = tracked == unmatched && (isEvident || packageEnding.MatchString(path.Ext(q.name)))
+			all = append(all, untracked{name: q.name, isEvident: isEvident, mayBeSite: q.glob != "" && !isPackage})
 		}
 	}
 	for _, p := range d.paths {
@@ -93,8 +128,8 @@ func (f *files) untrackedOf(d *deployed, isUntracked func(query) bool) (all []un
 		add(false, query{name: filepath.ToSlash(name)})
 	}
 	for _, pattern := range d.reads.Patterns {
-		dir, _ := doublestar.SplitPattern(filepath.ToSlash(pattern))
-		add(false, query{name: dir})
+		dir, glob := doublestar.SplitPattern(filepath.ToSlash(pattern))
+		add(false, query{name: dir, glob: glob})
 	}
 	for _, g := range d.reads.Guesses {
 		add(packageEnding.MatchString(g.Glob), queryOf(g))
@@ -105,27 +140,37 @@ func (f *files) untrackedOf(d *deployed, isUntracked func(query) bool) (all []un
 // packageOf returns the extension of a package in the expression of a path, or "".
 func packageOf(p fileref.Path) string { return packageEnding.FindString(p.Expression) }
 
-// isUntracked reports whether a path lies in the repository, and no tracked file matches it.
-func (f *files) isUntracked(q query) bool {
+// tracking says what Git has of a path, from least to most.
+type tracking int
+
+const (
+	unmatched tracking = iota // no tracked file matches it
+	matched                   // some below it do, but those may be placeholders such as dist/.gitkeep
+	notBuilt                  // it is a tracked file, or lies in a cache or outside the repository
+)
+
+func (f *files) trackingOf(q query) tracking {
 	name := f.realPath(q.name)
-	if !isWithin(f.changes.Top, name) || f.isInCache(name) {
-		return false
+	if _, isTracked := slices.BinarySearch(f.changes.Tracked, name); isTracked || !isWithin(f.changes.Top, name) || f.isInCache(name) {
+		return notBuilt
 	}
-	if _, isTracked := slices.BinarySearch(f.changes.Tracked, name); isTracked {
-		return false
-	}
-	return !slices.ContainsFunc(changeset.Below(f.changes.Tracked, name), func(file string) bool {
+	isMatch := func(file string) bool {
 		if q.glob != "" {
 			return fileref.Path{Name: name, Glob: q.glob}.MayRead(file)
 		}
 		return strings.HasSuffix(file, q.extension)
-	})
+	}
+	// A tracked gradle-wrapper.jar says nothing about "${var.dir}/app.jar".
+	if !packageEnding.MatchString(q.extension) && slices.ContainsFunc(changeset.Below(f.changes.Tracked, name), isMatch) {
+		return matched
+	}
+	return unmatched
 }
 
 // ignoredByGit asks Git once about some paths, which need not exist. If that fails, all count as ignored.
 func (f *files) ignoredByGit(ctx context.Context, paths []string) (isIgnored func(name string) bool) {
-	// A pattern such as "dist/" matches a missing directory only with the slash.
-	spell := func(name string) string { return "./" + fsutil.Relative(f.changes.Top, f.realPath(name)) + "/" }
+	// A file below the path matches "dist/" even if that directory is missing, and "dist/*" too.
+	spell := func(name string) string { return "./" + fsutil.Relative(f.changes.Top, f.realPath(name)) + "/any-file" }
 	ignored, err := git.Runner{Dir: f.changes.Top}.MatchedByIgnore(ctx, xslices.Map(paths, spell)...)
 	isMatched := xslices.Set(ignored)
 	return func(name string) bool { return err != nil || isMatched[spell(name)] }

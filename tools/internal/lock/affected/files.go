@@ -107,14 +107,19 @@ func (f *files) of(d *deployed) []*match {
 
 // ofModules returns those that it owns, or that its source and its local modules own.
 func (f *files) ofModules(d *deployed) (all []*match) {
+	for _, dir := range f.modulesOf(d) {
+		all = append(all, f.inModule(dir)...)
+	}
+	return all
+}
+
+// modulesOf returns the directories with a configuration that a directory loads or copies.
+func (f *files) modulesOf(d *deployed) []string {
 	modules := d.modules
 	for _, dir := range d.copied {
 		modules = slices.Concat(modules, f.owners.modulesBelow(dir))
 	}
-	for _, dir := range modules {
-		all = append(all, f.inModule(dir)...)
-	}
-	return all
+	return modules
 }
 
 // ownedBy returns the changed files that a module's directory owns, also through links.

@@ -41,7 +41,7 @@ const (
 	inModule
 )
 
-// claims reports whether the matches of such a query are known to be read. A script may still pass any other file to any directory.
+// claims reports whether the matches of such a query are known to be read.
 func (k queryKind) claims() bool { return k == lookedUp || k == named }
 
 // queriesOf returns all paths that a directory may read.

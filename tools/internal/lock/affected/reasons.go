@@ -41,12 +41,14 @@ func (f *files) judge(ctx context.Context) (verdicts, error) {
 		v.reasons[d.name], v.isOwn[d.name] = cmp.Or(reason, f.changes.All, f.changes.Terragrunt), f.hasOwnChange(d, file != "")
 	}
 	isClaimed, isMatched := claimsOf(matches)
-	unclaimed := xslices.Filter(f.changes.Changed, func(file string) bool { return !isClaimed[file] && f.isFree(file) })
-	ofScripts, others, err := f.passedByScripts(ctx, unclaimed)
+	free := xslices.Filter(f.changes.Changed, f.isFree)
+	unclaimed := xslices.Filter(free, func(file string) bool { return !isClaimed[file] })
+	shared := xslices.Filter(free, func(file string) bool { return isClaimed[file] && !f.configuresTool(file) })
+	ofScripts, others, err := f.passedByScripts(ctx, unclaimed, shared)
 	if err != nil {
 		return v, err
 	}
-	ofBuilds := f.builtFrom(ctx, others)
+	ofBuilds := f.built(ctx)
 	for name, reason := range v.reasons {
 		v.reasons[name] = cmp.Or(reason, ofScripts[name], ofBuilds[name])
 	}
@@ -65,10 +67,19 @@ func claimsOf(matches map[*match]bool) (isClaimed, isMatched map[string]bool) {
 	return isClaimed, isMatched
 }
 
-// isFree reports whether a script may pass a changed file to any directory. An untracked file is more likely what a sign-in step or a cache
-// has left.
+// isFree reports whether a script may pass a changed file to any directory.
 func (f *files) isFree(file string) bool {
-	return f.isInput(file) && f.owners.of(file) == "" && !f.changes.IsUntracked(file) && !f.isIgnored(file)
+	return f.isInput(file) && f.owners.of(file) == "" && !f.isExempt(file)
+}
+
+// isExempt reports whether a changed file selects only its known readers. An untracked one is more likely what a sign-in step or a cache
+// has left.
+func (f *files) isExempt(file string) bool { return f.changes.IsUntracked(file) || f.isIgnored(file) }
+
+// configuresTool reports whether a file is meant for Terragrunt or a version manager, such as root.hcl or .terraform-version.
+func (f *files) configuresTool(file string) bool {
+	_, isVersionFile := toolfile.DirOf(fsutil.Relative(f.changes.Top, file))
+	return isVersionFile || path.Ext(file) == ".hcl"
 }
 
 // hasOwnChange reports whether a directory's own files have changed. Its record counts only if no file that it uses has changed, because a

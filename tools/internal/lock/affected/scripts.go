@@ -27,10 +27,14 @@ type script struct {
 	code      []string // its lines, without comments
 }
 
-// markers are what a script has that uses Terraform's own variables or flags. passesValues matches such a use.
+// markers are what a script has that uses Terraform's own variables or flags, writes a file that Terraform loads, selects a workspace, or
+// calls a GitHub action that does so. passesValues matches such a use.
 var (
-	markers      = []string{"TF_VAR_", "TF_CLI_ARGS", "TF_WORKSPACE", "-var", "-backend-config"}
-	passesValues = lazyregexp.New(`TF_(VAR_|CLI_ARGS|WORKSPACE)|(^|[^\w-])--?(var|var-file|backend-config)([^\w-]|$)`)
+	markers = []string{
+		"TF_VAR_", "TF_CLI_ARGS", "TF_WORKSPACE", "-var", "-backend-config", ".tfvars", "workspace select", "workspace new", "dflook/",
+	}
+	passesValues = lazyregexp.New(`TF_(VAR_|CLI_ARGS|WORKSPACE)|(^|[^\w-])--?(var|var-file|backend-config)([^\w-]|$)|` +
+		`(\bterraform|[^*]\.auto)\.tfvars|\bworkspace (select|new)\b|dflook/(terraform|tofu)-(plan|apply)`)
 )
 
 // newScript returns nil for a text that passes nothing. setters has an expression for the assignment of each variable that units read.
@@ -106,11 +110,13 @@ type passing struct {
 	isPassed   map[string]bool
 }
 
-// passedByScripts returns a reason for each directory that a script may pass one of some unclaimed files to, and the files that no script
-// is known to pass.
-func (f *files) passedByScripts(ctx context.Context, unclaimed []string) (reasons map[string]string, others []string, err error) {
+// passedByScripts returns a reason for each directory that a script may pass a file to, and the unclaimed files that no script is known
+// to pass. A shared file has known readers, so it reaches others only if a script names it.
+func (f *files) passedByScripts(ctx context.Context, unclaimed, shared []string) (reasons map[string]string, others []string, err error) {
 	p := passing{files: f, byVariable: map[string]string{}, byParent: map[string]string{}, isPassed: map[string]bool{}}
-	if err := p.find(ctx, unclaimed); err != nil {
+	setters := f.setters()
+	p.findScripts(ctx, unclaimed, setters)
+	if err := p.findNamed(ctx, slices.Concat(unclaimed, shared), setters); err != nil {
 		return nil, nil, err
 	}
 	reasons = map[string]string{}
@@ -126,20 +132,19 @@ func (f *files) passedByScripts(ctx context.Context, unclaimed []string) (reason
 	return reasons, xslices.Filter(unclaimed, func(file string) bool { return !p.isPassed[file] }), nil
 }
 
-// find tries the cheapest rule first, and stops once every directory is selected.
-func (p *passing) find(ctx context.Context, unclaimed []string) error {
+// findScripts notes the files that hold or pass values themselves.
+func (p *passing) findScripts(ctx context.Context, unclaimed []string, setters map[string]*regexp.Regexp) {
 	if file := xslices.Find(unclaimed, p.mayHoldValues); file != "" {
 		p.note(file, &script{isGlobal: true}, "a script may pass it to any directory")
 	}
 	if p.all != "" || len(unclaimed) == 0 {
-		return nil
+		return
 	}
 	oldTexts, err := p.changes.OldTexts(ctx, unclaimed)
 	if err != nil {
 		p.note(unclaimed[0], &script{isGlobal: true}, err.Error())
-		return nil
+		return
 	}
-	setters := p.setters()
 	for _, file := range unclaimed {
 		old, now := oldTexts[file], changeset.ReadText(file)
 		if s := newScript(file, old+"\n"+now, setters); s != nil {
@@ -149,13 +154,17 @@ func (p *passing) find(ctx context.Context, unclaimed []string) error {
 			p.isPassed[file], p.byParent[path.Dir(file)] = true, p.changes.Describe(file)+", and its directives say what is deployed"
 		}
 	}
-	if p.all != "" {
+}
+
+// findNamed notes the files that a script names. It stops once every directory is selected.
+func (p *passing) findNamed(ctx context.Context, changed []string, setters map[string]*regexp.Regexp) error {
+	if p.all != "" || len(changed) == 0 {
 		return nil
 	}
 	scripts, err := p.scripts(ctx, setters)
 	for _, s := range scripts {
 		patterns := s.patterns()
-		for _, file := range unclaimed {
+		for _, file := range changed {
 			if p.all == "" && file != s.file && slices.ContainsFunc(patterns, func(pattern string) bool { return endsLike(file, pattern) }) {
 				p.note(file, s, p.relative(s.file)+", which may set variables, names it")
 			}

@@ -10,14 +10,15 @@ func TestFilesThatNothingReads(t *testing.T) {
 	t.Parallel()
 	const all = "app unit"
 	r := newRepository(t, texts{
-		"app/main.tf": backend("app"), "unit/main.tf": "", "unit/terragrunt.hcl": `inputs = { image = get_env("IMAGE") }`,
-		"ci/deploy.sh": "export TF_VAR_release=$(cat ../RELEASE)\n", "ci/image.yml": "env:\n  IMAGE: $(cat image.txt)\n",
+		"app/main.tf": backend("app") + gives(`[file("../REGION"), file("../motd")]`), "REGION": "", "motd": "",
+		"unit/main.tf": "", "unit/terragrunt.hcl": `inputs = { image = get_env("IMAGE") }`,
+		"ci/deploy.sh": "export TF_VAR_release=$(cat ../RELEASE ../REGION)\n", "ci/image.yml": "env:\n  IMAGE: $(cat image.txt)\n",
 		"docs/usage.md": "terraform plan -var-file=notes.txt\n",
 	})
 	r.expect(
 		edit{"services/web/main.py renovate.json logo.png notes.txt docs/usage.md", ""},
 		edit{"ci/deploy.sh", all}, edit{"-ci/deploy.sh", all}, edit{"RELEASE", all}, edit{"backends/prod.hcl", all},
-		edit{"ci/image.yml", "unit"}, edit{"image.txt", "unit"},
+		edit{"ci/image.yml", "unit"}, edit{"image.txt", "unit"}, edit{"REGION", all}, edit{"motd", "app"},
 	)
 	r.write(texts{"renovate.json": "", "app/a.txt": "", "untracked": ""})
 	r.git("add", "renovate.json", "app")
@@ -39,6 +40,8 @@ func TestScriptsThatPassValues(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
 		"terraform plan -var a=1": true, `args: ["-var-file=a"]`: true, "tofu init --backend-config=a": true, "TF_WORKSPACE: dev": true,
+		"echo a=1 > a/ci.auto.tfvars": true, "cp $ENV terraform.tfvars": true, "tofu workspace select prod": true,
+		"uses: dflook/terraform-plan@v2": true, "uses: dflook/terraform-fmt@v2": false, "paths: [*.tfvars, *.auto.tfvars]": false,
 		"a wrong env-var name": false, "--variant=a": false, "# pass -var-file": false, "\x00TF_VAR_a": false,
 	} {
 		if got := newScript("", text, map[string]*regexp.Regexp{}) != nil; got != want {
@@ -68,14 +71,22 @@ func TestBuiltFiles(t *testing.T) {
 	t.Parallel()
 	files := texts{
 		".gitignore": "dist/\n.terragrunt-*\n*.tfstate\n", "vendor/a.zip": "", "functions/a/main.py": "", "module/motd": "",
+		"public/.gitignore": "*\n!.gitignore\n", "java/gradle-wrapper.jar": "", "lib/a.py": "", "service/iam.tf": "",
+		"ci.yml": "IMAGE: $(cat image.txt)", "root.hcl": "",
 		"module/main.tf":       gives(`file("motd")`),
 		"+unit/terragrunt.hcl": unit("../module", `inputs = { a = filesha256("../out/app") }`),
-		"-unit/terragrunt.hcl": unit("../module", `inputs = { a = fileexists("../out/app"), key = "a.tfstate" }`,
-			dependsOn("../.terragrunt-stack/a")),
+		"-unit/terragrunt.hcl": unit("../module", `inputs = { a = fileexists("../out/app"), key = "a.tfstate", b = get_env("IMAGE") }`,
+			includesRoot, dependsOn("../.terragrunt-stack/a")),
 	}
 	resource := func(argument string) string { return "resource \"a\" \"b\" {\n  " + argument + "\n}\n" }
 	for name, text := range map[string]string{
 		"+external": "data \"external\" \"a\" {}\n",
+		"+beside": "data \"archive_file\" \"a\" {\n  source_dir = \"${path.module}/../dist/${each.key}\"\n" +
+			"  output_path = \"${path.module}/../dist/${each.key}.zip\"\n}\n",
+		"+jar":      gives(`filesha256("../java/${each.key}/app.jar")`),
+		"+namesake": "data \"archive_file\" \"a\" {\n  output_path = \"a.zip\"\n}\n" + gives(`filesha256("../out/a.zip")`),
+		"+public":   gives(`fileset("../public", "**")`),
+		"-library":  gives(`fileset("../lib", "*.py")`),
 		"+hash":     gives(`filesha256("../out/app")`),
 		"+ignored":  resource(`context = "../dist"`),
 		"+mention":  resource(`package = "../out/app.jar"`),
@@ -89,5 +100,9 @@ func TestBuiltFiles(t *testing.T) {
 	} {
 		files[name+"/main.tf"] = backend(name) + text
 	}
-	newRepository(t, files).expect(edit{"src/main.go", "+external +hash +ignored +mention +partial +site +unit"}, edit{"src/README.md", ""})
+	const built = "+beside +external +hash +ignored +jar +mention +namesake +partial +public +site +unit"
+	newRepository(t, files).expect(
+		edit{"src/main.go", built}, edit{"service/main.py", built}, edit{"lib/a.py", built + " -library"}, edit{"image.txt", built + " -unit"},
+		edit{"content/post.md", "+public"}, edit{"root.hcl", "-unit"}, edit{"module/motd", "+unit -unit"},
+	)
 }
