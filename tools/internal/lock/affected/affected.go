@@ -93,6 +93,7 @@ func Find(ctx context.Context, o Options) (*Selection, error) {
 	if w.changes, err = since(ctx, o.Tree, o.Base); err != nil {
 		return nil, err
 	}
+	w.isSetByScript = w.variablesOfScripts(ctx)
 	if err := w.readDeployed(ctx); err != nil {
 		return nil, err
 	}
@@ -134,6 +135,8 @@ type workspace struct {
 	stateless []*deployed    // the root modules that are not deployed, because they have no backend
 	owners    owners
 	optional  map[string]optionalValues
+
+	isSetByScript func(variable string) bool // with TF_VAR_* or -var, so that its default may not apply
 }
 
 func (w *workspace) path(name string) string     { return path.Join(w.top, name) }

@@ -109,7 +109,7 @@ func (w *workspace) formerlyDeployed(ctx context.Context, deleted []string) (map
 		return nil, err
 	}
 	o.Tree, _ = o.Tree.ForLocking(required)
-	old := &workspace{Options: o, top: filepath.ToSlash(top)}
+	old := &workspace{Options: o, top: filepath.ToSlash(top), isSetByScript: w.isSetByScript}
 	err = old.readDeployed(ctx)
 	byName := map[string]*deployed{}
 	for _, d := range old.deployed {

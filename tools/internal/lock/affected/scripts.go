@@ -45,17 +45,23 @@ func newScript(file, text string, setters map[string]*regexp.Regexp) *script {
 	if isBinary := strings.Contains(text, "\x00"); isBinary || !hasMarker && len(variables) == 0 {
 		return nil
 	}
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !strings.HasPrefix(line, "//") {
-			s.code = append(s.code, line)
-		}
-	}
+	s.code = codeOf(text)
 	s.isGlobal = hasMarker && slices.ContainsFunc(s.code, passesValues.MatchString)
 	s.variables = xslices.Filter(variables, func(name string) bool { return slices.ContainsFunc(s.code, setters[name].MatchString) })
 	if !s.isGlobal && len(s.variables) == 0 {
 		return nil
 	}
 	return s
+}
+
+// codeOf returns the lines of a script that are not comments.
+func codeOf(text string) (code []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !strings.HasPrefix(line, "//") {
+			code = append(code, line)
+		}
+	}
+	return code
 }
 
 var (

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 func TestFilesThatNothingReads(t *testing.T) {
@@ -26,6 +28,23 @@ func TestFilesThatNothingReads(t *testing.T) {
 	if r.must(err); !slices.Equal(s.Unread, []string{"renovate.json"}) {
 		t.Errorf("got the unread files %q", s.Unread)
 	}
+}
+
+// The default of a variable hides no file and no state, if a script sets that variable.
+func TestVariablesOfScripts(t *testing.T) {
+	t.Parallel()
+	files := texts{
+		"ci/plan.sh": "TF_VAR_a=prod terraform plan -var 'b=prod'\n# -var c=prod\n", "README.md": "TF_VAR_c=prod",
+		"policies/dev.json": "", "policies/prod.json": "", "net/main.tf": backend("prod/net"),
+	}
+	for _, name := range []string{"a", "b", "c"} {
+		files[name+"/main.tf"] = backend(name) + "variable \"" + name + "\" { default = \"dev\" }\n" +
+			gives(`file("../policies/${var.`+name+`}.json")`) + readsState(`{ bucket = "states", key = "${var.`+name+`}/net" }`)
+	}
+	r := newRepository(t, files)
+	r.expect(edit{"policies/prod.json", "a b"}, edit{"net/main.tf", "net a b"})
+	r.environ = process.Env{"TF_VAR_a=dev"}
+	r.expect(edit{"policies/prod.json", "b"})
 }
 
 func TestDirectiveThatDeploys(t *testing.T) {

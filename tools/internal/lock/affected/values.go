@@ -1,9 +1,13 @@
 package affected
 
 import (
+	"context"
+	"errors"
+	"os/exec"
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/zclconf/go-cty/cty"
 
@@ -13,6 +17,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/lock/affected/changeset"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/xslices"
 )
 
@@ -80,7 +86,7 @@ func (w *workspace) optionalFor(name string) []optionalValues {
 func (w *workspace) inputsOfModule(name string) config.Inputs {
 	inputs, optional := w.inputsOfShell(name), w.optionalFor(name)
 	inputs.IsUncertain = func(variable string) bool {
-		return slices.ContainsFunc(optional, func(v optionalValues) bool { return v.isSet[variable] })
+		return slices.ContainsFunc(optional, func(v optionalValues) bool { return v.isSet[variable] }) || w.isSetByScript(variable)
 	}
 	return inputs
 }
@@ -88,8 +94,38 @@ func (w *workspace) inputsOfModule(name string) config.Inputs {
 // inputsOfUnit is inputsOfModule for a unit. Its configuration names the files of other directories that it uses.
 func (w *workspace) inputsOfUnit(name string) config.Inputs {
 	inputs := w.inputsOfShell(name)
-	inputs.IsUncertain = func(variable string) bool { return w.optional[w.path(name)].isSet[variable] }
+	inputs.IsUncertain = func(variable string) bool {
+		return w.optional[w.path(name)].isSet[variable] || w.isSetByScript(variable)
+	}
 	return inputs
+}
+
+// scriptVariable matches where a script gives a value to one of Terraform's variables.
+var scriptVariable = lazyregexp.New(`(?:\bTF_VAR_|(?:^|[^\w-])--?var[\s=,"'\\]+)([\w-]+)`)
+
+// variablesOfScripts returns workspace.isSetByScript. It searches the tracked files on first use, since most configurations need no value.
+func (w *workspace) variablesOfScripts(ctx context.Context) func(name string) bool {
+	search := sync.OnceValues(func() (map[string]bool, error) {
+		out, err := git.Runner{Dir: w.Tree.Top}.Run(ctx, "grep", "--no-color", "--no-line-number", "--no-column", "-I", "-h", "--fixed-strings",
+			"-e", "TF_VAR_", "-e", "-var", "--", ":/", ":/!*.md", ":/!*.rst", ":/!*.adoc", ":/!*.tf", ":/!*.hcl")
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 || w.changes == nil { // no match, or maybe no repository
+			err = nil
+		}
+		isSet := map[string]bool{}
+		for _, line := range codeOf(out) {
+			for _, match := range scriptVariable.FindAllStringSubmatch(line, -1) {
+				isSet[match[1]] = true
+			}
+		}
+		return isSet, err
+	})
+	return func(name string) bool {
+		if w.Environ.Get("TF_VAR_"+name) != "" { // that script runs this command
+			return false
+		}
+		isSet, err := search()
+		return isSet[name] || err != nil
+	}
 }
 
 // inputsOfShell returns what TF_VAR_* and TF_CLI_ARGS* give to the variables of a directory.
