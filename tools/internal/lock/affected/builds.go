@@ -70,9 +70,6 @@ func (f *files) built(ctx context.Context) map[string]string {
 		reads[d.name] = f.untrackedOf(d, trackingOf)
 		if code == "" {
 			reads[d.name] = xslices.Filter(reads[d.name], func(u untracked) bool { return u.mayBeSite })
-			for i := range reads[d.name] { // or else each README would select the reader of an empty directory
-				reads[d.name][i].isEvident = false
-			}
 		}
 		for _, u := range reads[d.name] {
 			if !u.isEvident {
@@ -145,7 +142,7 @@ type tracking int
 
 const (
 	unmatched tracking = iota // no tracked file matches it
-	matched                   // some below it do, but those may be placeholders such as dist/.gitkeep
+	matched                   // some below it do, but a build may add others
 	notBuilt                  // it is a tracked file, or lies in a cache or outside the repository
 )
 
@@ -155,6 +152,9 @@ func (f *files) trackingOf(q query) tracking {
 		return notBuilt
 	}
 	isMatch := func(file string) bool {
+		if slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(file)) {
+			return false
+		}
 		if q.glob != "" {
 			return fileref.Path{Name: name, Glob: q.glob}.MayRead(file)
 		}

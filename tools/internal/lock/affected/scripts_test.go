@@ -90,7 +90,8 @@ func TestBuiltFiles(t *testing.T) {
 	t.Parallel()
 	files := texts{
 		".gitignore": "dist/\n.terragrunt-*\n*.tfstate\n", "vendor/a.zip": "", "functions/a/main.py": "", "module/motd": "",
-		"public/.gitignore": "*\n!.gitignore\n", "java/gradle-wrapper.jar": "", "lib/a.py": "", "service/iam.tf": "",
+		"public/.gitignore": "*\n!.gitignore\n!index.html\n", "public/index.html": "", "kept/.gitkeep": "",
+		"java/gradle-wrapper.jar": "", "lib/a.py": "", "service/iam.tf": "",
 		"ci.yml": "IMAGE: $(cat image.txt)", "root.hcl": "",
 		"module/main.tf":       gives(`file("motd")`),
 		"+unit/terragrunt.hcl": unit("../module", `inputs = { a = filesha256("../out/app") }`),
@@ -104,6 +105,7 @@ func TestBuiltFiles(t *testing.T) {
 			"  output_path = \"${path.module}/../dist/${each.key}.zip\"\n}\n",
 		"+jar":      gives(`filesha256("../java/${each.key}/app.jar")`),
 		"+namesake": "data \"archive_file\" \"a\" {\n  output_path = \"a.zip\"\n}\n" + gives(`filesha256("../out/a.zip")`),
+		"+kept":     gives(`fileset("../kept", "**")`),
 		"+public":   gives(`fileset("../public", "**")`),
 		"-library":  gives(`fileset("../lib", "*.py")`),
 		"+hash":     gives(`filesha256("../out/app")`),
@@ -119,9 +121,9 @@ func TestBuiltFiles(t *testing.T) {
 	} {
 		files[name+"/main.tf"] = backend(name) + text
 	}
-	const built = "+beside +external +hash +ignored +jar +mention +namesake +partial +public +site +unit"
+	const built = "+beside +external +hash +ignored +jar +kept +mention +namesake +partial +public +site +unit"
 	newRepository(t, files).expect(
 		edit{"src/main.go", built}, edit{"service/main.py", built}, edit{"lib/a.py", built + " -library"}, edit{"image.txt", built + " -unit"},
-		edit{"content/post.md", "+public"}, edit{"root.hcl", "-unit"}, edit{"module/motd", "+unit -unit"},
+		edit{"content/post.md", "+kept +public +site"}, edit{"root.hcl", "-unit"}, edit{"module/motd", "+unit -unit"},
 	)
 }
