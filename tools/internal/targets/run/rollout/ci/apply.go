@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/targets/run/rollout"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/detached"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/targets/run/rollout/schedule"
 	"rules_tf_mirror/tools/internal/targets/run/rollout/summary"
 )
 
@@ -22,7 +23,7 @@ const planAgain = "Run the whole pipeline again for the latest commit, and revie
 const stopTimeout = 4 * time.Minute
 
 // ErrFailed says that the detached process has failed. It has printed the cause.
-var ErrFailed = errors.New("the apply has failed")
+var ErrFailed = errors.New("the apply has not completed")
 
 // sharedDir is in Git's directory, which every step of a job finds and no artifact includes.
 func (j Job) sharedDir(ctx context.Context) (detached.Dir, error) {
@@ -143,6 +144,9 @@ func (j Job) apply(ctx context.Context) error {
 			j.recordIncomplete(context.WithoutCancel(ctx), store, started, result)
 		}
 		first := "Fix any error in the log. "
+		if errors.Is(err, schedule.ErrIncomplete) {
+			first = "Nothing has failed, but some roots need another round. "
+		}
 		if hasUnsaved.Load() {
 			first = "First recover the unsaved state with `" + j.Kind.command("recover") + "`. " + first
 		}

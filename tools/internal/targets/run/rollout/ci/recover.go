@@ -121,6 +121,7 @@ func (j Job) pushCommand(name string) string {
 		fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace DIRECTORY and PROGRAM, and set any TF_WORKSPACE:")
 		return "(cd DIRECTORY && PROGRAM init && PROGRAM " + push + ")"
 	}
+	j.Say("for %s, first set the credentials and any TF_CLI_ARGS_init of its job", owner.Dir)
 	program := shellWord(filepath.Join(j.Workspace, shortcommand.Dir, owner.Program))
 	var steps []string
 	if stack, _, isGenerated := strings.Cut("/"+owner.Dir, "/.terragrunt-stack/"); isGenerated {

@@ -116,6 +116,9 @@ func TestRefusals(t *testing.T) {
 
 	d.merge(sources{"live/copy": "", "live/local": "", "live/invalid": ""})
 	d.equal(d.plan(1, "values failed").id, "") // nothing could be applied
+	d.merge(sources{"common.tfvars": `region = "here"`})
+	d.expectStatuses(d.expectJob(1, "TF_CLI_ARGS_plan=-var-file=../../common.tfvars tfdeploy plan --root=//live/values"), "values failed")
+	d.sh("git reset -q --hard HEAD~; git push -qf origin main")
 	d.flags = []string{"--ignore=live/values/prod.tfvars"}
 	d.plan(0, "values planned")
 

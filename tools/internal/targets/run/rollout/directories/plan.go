@@ -142,13 +142,18 @@ func (d *directory) variableFlags(values map[string]json.RawMessage) ([]tfcli.Fl
 
 // checkValues refuses a plan that may have defaults in the place of the team's values.
 func (d *directory) checkValues(made madePlan) error {
-	if len(d.VariableFiles) > 0 && !made.line.Has("var-file") {
+	line := made.line.Resolve(made.Dir, made.Dir)
+	isPassed := func(name string) bool { // by content, because Terragrunt may pass its copy
+		return slices.ContainsFunc(line.Only("var-file"), func(f tfcli.Flag) bool { return fsutil.Load(f.Value) == fsutil.Load(d.path(name)) })
+	}
+	if len(d.VariableFiles) > 0 && !slices.ContainsFunc(d.VariableFiles, isPassed) {
 		file := d.VariableFiles[0]
 		return refuse("nothing passes its variable file", "%s has no effect without -var-file, so the plan would use other values.\n"+
-			"Pass it in both jobs, as with TF_CLI_ARGS_plan=%s, or rename it to *.auto.tfvars. If nothing should use it, pass --ignore=%s",
+			"Rename it to *.auto.tfvars. If every directory of this pipeline has such a file, you can set TF_CLI_ARGS_plan=%s in both jobs "+
+			"instead. If nothing should use it, pass --ignore=%s",
 			file, shell.Word("-var-file="+fsutil.Relative(d.path(d.Name), d.path(file))), shell.Word(file))
 	}
-	return runner.CheckValues(made.Dir, nil, made.line.Resolve(made.Dir, made.Dir))
+	return runner.CheckValues(made.Dir, nil, line)
 }
 
 // withValidation validates a unit that could not be planned for lack of a dependency's outputs. If its mocks allow that, the log then has
