@@ -33,7 +33,7 @@ func (env *environment) changed(ctx context.Context, flags lockFlags, o locktarg
 	if i := slices.IndexFunc(ignore, func(pattern string) bool { return pattern == "." || !doublestar.ValidatePattern(pattern) }); i >= 0 {
 		return usagef("--ignore=%s: expected a pattern that starts at the top of the workspace, such as services/**", flags.ignore[i])
 	}
-	result, err := locktarget.ReadChanged(ctx, targets.Seam{}, o, ignore)
+	result, err := locktarget.ReadChanged(ctx, targets.Seam{}, o, ignore, flags.survey)
 	if err != nil {
 		return failRun(err)
 	}

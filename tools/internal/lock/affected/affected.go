@@ -46,6 +46,8 @@ type Options struct {
 	Base    string   // a revision; empty selects all directories
 	Ignore  []string // patterns of files that select only their known readers, relative to the workspace
 	Environ process.Env
+	// IsDeploying says that the plans will run with Environ and nothing else, as tfdeploy's do. So no script sets their variables.
+	IsDeploying bool
 }
 
 // Directory is a root module or a unit whose plan may differ.

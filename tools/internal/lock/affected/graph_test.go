@@ -130,7 +130,8 @@ func TestSurvey(t *testing.T) {
 		"unit/main.tf":        "", "unit/read.tfvars": "", "unit/envs/dev.tfvars": "",
 	})
 	r.ignore = []string{"**/demo.tfvars"}
-	r.write(texts{"module/main.tf": "\n", "hotfix/inner/main.tf": "\n", "x/a": "", "partial/a": ""})
+	r.write(texts{"module/main.tf": "\n", "hotfix/inner/main.tf": "\n", "x/a": "", "partial/a": "", "prod/built.zip": ""})
+	r.git("add", "x", "partial") // an untracked file is no change of its own
 	s, err := r.find("HEAD")
 	r.must(err)
 	got := xslices.Map(s.Survey(func(dir string) int { return map[string]int{"net": -1}[dir] }), func(d survey.Directory) string {

@@ -95,7 +95,8 @@ func (f *files) hasOwnChange(d *deployed, usesChangedFile bool) bool {
 	}
 	dirs := append(f.owners.modulesBelow(f.path(home)), f.path(home))
 	return slices.ContainsFunc(dirs, func(dir string) bool {
-		return len(f.owned[dir]) > 0 && (d.stack != "" || slices.Contains(d.modules, dir))
+		isTracked := func(file string) bool { return !f.changes.IsUntracked(file) } // a job may write the others in every run
+		return slices.ContainsFunc(f.owned[dir], isTracked) && (d.stack != "" || slices.Contains(d.modules, dir))
 	})
 }
 

@@ -120,7 +120,7 @@ func (w *workspace) variablesOfScripts(ctx context.Context) func(name string) bo
 		return isSet, err
 	})
 	return func(name string) bool {
-		if w.Environ.Get("TF_VAR_"+name) != "" { // that script runs this command
+		if w.IsDeploying || w.Environ.Get("TF_VAR_"+name) != "" { // that script runs this command
 			return false
 		}
 		isSet, err := search()

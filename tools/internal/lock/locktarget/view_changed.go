@@ -30,8 +30,8 @@ type Changed struct {
 }
 
 // ReadChanged lists the root modules and units whose plan may differ from that at a revision. It reads all directories of the workspace,
-// also those outside the lock target's requirements, and neither chooses nor verifies a version.
-func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions, ignore []string) (*Changed, error) {
+// also those outside the lock target's requirements, and neither chooses nor verifies a version. isDeploying is as in affected.Options.
+func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions, ignore []string, isDeploying bool) (*Changed, error) {
 	roots := o.Upgrade.Roots
 	o.optional, o.Upgrade.Roots = optional, nil
 	o, err := o.ForWorkspace(ctx)
@@ -53,6 +53,7 @@ func ReadChanged(ctx context.Context, optional buildfiles.Targets, o LockOptions
 	units := tgunits.Options{Patterns: required.Patterns, Book: book, Remote: co.remote(), ReadTemplate: co.templateReader(ctx)}
 	selection, err := affected.Find(ctx, affected.Options{
 		Tree: r.tree, Units: units, Records: co.versions.book, Targets: targets, Base: o.Verify.Base, Ignore: ignore, Environ: os.Environ(),
+		IsDeploying: isDeploying,
 	})
 	if err != nil {
 		return nil, err

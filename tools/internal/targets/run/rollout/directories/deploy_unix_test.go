@@ -136,7 +136,10 @@ func TestFollowsStatesOutsideItsScope(t *testing.T) {
 	d := newDeployer(t, "terraform")
 	applyDNS := func() { d.sh("cd live/dns; terraform init; terraform apply -auto-approve") }
 	d.flags = []string{"--root=//live/...", "--root=-//live/dns"}
-	d.merge(d.root("dns", `"old"`), d.reader("app", "dns"), d.root("other", `"other"`))
+	// No script takes part in a deployment, so the variable has its default.
+	reader := d.reader("app", "dns", "variable \"zone\" { default = \"dns\" }\n")["live/app/main.tf"]
+	reader = strings.Replace(reader, `/dns"`, `/${var.zone}"`, 1)
+	d.merge(d.root("dns", `"old"`), sources{"live/app/main.tf": reader, "Makefile": "TF_VAR_zone = other\n"}, d.root("other", `"other"`))
 	applyDNS()
 	d.deploy()
 	d.merge(d.root("dns", `"new"`), d.root("other", `"edited"`))

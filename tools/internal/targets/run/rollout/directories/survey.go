@@ -34,7 +34,8 @@ func (s Source) survey(ctx context.Context, q ci.Request) (all repository, err e
 		}
 		for _, other := range answer.Directories {
 			if d := all.byName[other.Name]; d != nil {
-				d.Reason, d.IsOwn = cmp.Or(d.Reason, other.Reason), d.IsOwn || other.IsOwn
+				// A revert is a hotfix, but must not carry a later change of a shared module along.
+				d.Reason, d.IsOwn = cmp.Or(d.Reason, other.Reason), d.IsOwn || d.Reason == "" && other.IsOwn
 			}
 		}
 	}

@@ -111,7 +111,9 @@ func (d *directory) unitOf(dep dependency) string {
 // mergedOutput returns an output whose value Terragrunt takes, wholly or in part, from a mock although the dependency has outputs.
 // Nothing tells whether the unit uses it.
 func (dep dependency) mergedOutput(outputs tfcli.Outputs) string {
-	if !dep.Merges && (dep.Strategy == "" || dep.Strategy == "no_merge") {
+	merges := dep.Merges || dep.Strategy != "" && dep.Strategy != "no_merge"
+	allowsPlan := len(dep.MockCommands) == 0 || slices.Contains(dep.MockCommands, "plan")
+	if !merges || !allowsPlan {
 		return ""
 	}
 	return xslices.Find(slices.Sorted(maps.Keys(dep.Mocks)), func(name string) bool {

@@ -19,5 +19,7 @@ func TestMergedOutput(t *testing.T) {
 		dep := dependency{Strategy: c.strategy}
 		expectSame(t, "valid", json.Unmarshal([]byte(c.mocks), &dep.Mocks), nil)
 		expectSame(t, c.strategy+" with "+c.mocks, dep.mergedOutput(outputs), c.want)
+		dep.MockCommands = []string{"init", "validate"}
+		expectSame(t, "mocks for other commands", dep.mergedOutput(outputs), "")
 	}
 }
