@@ -8,15 +8,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"go.yaml.in/yaml/v4"
-
+	"rules_tf_mirror/tests/fakes/forges"
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 )
@@ -26,6 +22,8 @@ type stateServer struct {
 	url    string
 	mutex  sync.Mutex
 	states map[string][]byte
+
+	readOnly string // the name of a state that cannot be written
 }
 
 func startStateServer(t *testing.T) *stateServer {
@@ -39,11 +37,21 @@ func startStateServer(t *testing.T) *stateServer {
 func (s *stateServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if name := r.URL.Path[1:]; r.Method == http.MethodPost {
-		s.states[name], _ = io.ReadAll(r.Body) // a state that is cut off has no output
-	} else {
+	switch name := r.URL.Path[1:]; {
+	case r.Method != http.MethodPost:
 		_, _ = w.Write(s.states[name])
+	case name == s.readOnly:
+		w.WriteHeader(http.StatusForbidden)
+	default:
+		s.states[name], _ = io.ReadAll(r.Body) // a state that is cut off has no output
 	}
+}
+
+// reject refuses to write one state from now on, or none.
+func (s *stateServer) reject(name string) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.readOnly = name
 }
 
 func (s *stateServer) backend(name string) string {
@@ -65,6 +73,12 @@ func (s *stateServer) values() map[string]string {
 	return values
 }
 
+func (s *stateServer) text(name string) string {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return string(s.states[name])
+}
+
 func (s *stateServer) clear() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -73,87 +87,211 @@ func (s *stateServer) clear() {
 
 func outputs(expression string) string { return "output \"value\" { value = " + expression + " }\n" }
 
-// pipeline is a repository whose jobs run the manual's file for GitLab.
-type pipeline struct {
-	*project
-	states *stateServer
-	jobs   map[string]string
-}
+const db, web, queue = "live/db", "live/web", "live/stack/.terragrunt-stack/queue"
 
-// The manual's pipeline takes over from a team's copy of its predecessor, and deploys root modules, units and stacks with the real tools.
+// The manual's two workflows take over from a team's copies of the earlier scripts, and deploy root modules, units and stacks with the
+// real tools.
 func TestPipeline(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
 	p := newPipeline(t)
 	p.checkCopiedScripts()
 
-	writePipeline(t, p.ws.Dir, manualsScripts)
-	p.replace("ci/plan", "pipefail\n", "pipefail\nexport TF_CLI_ARGS_plan=\"-var-file='$PWD/live/common.tfvars'\"\n")
 	p.write("live/common.tfvars", "region = \"north\"\n")
 	p.write("live/network/main.tf", p.states.backend("network")+"variable \"region\" {}\n"+outputs("var.region")+
 		fmt.Sprintf(packsFunction, "../../.build/fn.zip"))
 	p.write("live/app/main.tf", p.states.backend("app")+fmt.Sprintf(readsNetwork, p.states.url))
-	p.merge("tflock")
-	const db, web, queue = "live/db", "live/web", "live/stack/.terragrunt-stack/queue"
-	p.wantRound(10, db, "live/dev", "live/network", "live/prod")
-	p.wantValues(map[string]string{"db": "db", "dev": "2", "network": "north", "prod": "1"})
-	p.wantRound(0, "live/app", db, "live/dev", "live/network", "live/prod", queue, web)
-	deployed := map[string]string{"app": "north", "db": "db", "dev": "2", "network": "north", "prod": "1", "queue": "db", "web": "db"}
-	p.wantValues(deployed)
+	p.merge("git rm -rq ci; tflock")
+	p.setEnv("TF_CLI_ARGS_plan=-var-file='" + p.ws.Path("live/common.tfvars") + "'")
 
-	p.merge("echo text >README.md")
-	p.wantJob("plan", 0, "Planning")
-	if _, err := os.Stat(p.ws.Path("plans.enc")); err == nil {
-		t.Error("an empty round has left plans")
+	p.checkFirstDeployment()
+	p.checkPullRequest()
+	p.checkRejectedState()
+	p.checkCancellation()
+	p.checkMergeRequest()
+	p.checkGitLabDeployment()
+	p.checkGitLabCancellation()
+}
+
+// checkCopiedScripts runs the scripts and their file for GitLab. TestMirrorGuide runs their workflow for GitHub.
+func (p *pipeline) checkCopiedScripts() {
+	p.wantCopiedRound(10, db, "live/dev", "live/prod")
+	p.wantValues("db=db dev=1 prod=1")
+	p.wantCopiedRound(0, db, "live/dev", "live/prod", queue, web)
+	p.wantValues("db=db dev=1 prod=1 queue=db web=db")
+}
+
+// checkFirstDeployment plans everything, without required reviewers. The reader of a new directory needs a second round.
+func (p *pipeline) checkFirstDeployment() {
+	p.emptyHome()
+	p.gitHub("check", forges.Push).Want(forges.Succeeded)
+	p.gitHub("preview", forges.Push).Want(forges.Skipped)
+
+	p.newMachine("plan")
+	plan := p.gitHub("plan", forges.Push).Want(forges.Succeeded)
+	p.wantPlanned("app=waiting db=unchanged dev=unchanged network=planned prod=unchanged queue=unchanged web=unchanged")
+	p.gitHub("apply", plan.Next()).Want(forges.Skipped)
+
+	p.newMachine("apply")
+	forged := plan.Approval()
+	forged.Run = forges.RunOfPullRequest
+	p.gitHub("apply", forged).Want(forges.Failed, "pull_request")
+	p.wantValues("db=db dev=1 prod=1 queue=db web=db")
+	p.gitHub("apply", plan.Approval()).Want(forges.Failed)
+	p.wantValues("db=db dev=1 network=north prod=1 queue=db web=db")
+
+	p.api.Set(forges.Approved)
+	plan = p.gitHub("plan", forges.Manual).Want(forges.Succeeded)
+	p.wantPlanned("app=planned")
+	p.gitHub("apply", plan.Approval()).Want(forges.Succeeded)
+	p.wantValues("app=north db=db dev=1 network=north prod=1 queue=db web=db")
+}
+
+// proposal changes a root module with a provider, and makes a unit read one that is not planned, and that only a stack generates.
+const proposal = `git checkout -q --detach; sed -i 's/"1"/"proposed"/' live/prod/main.tf
+	sed -i 's|\.\./db|../stack/.terragrunt-stack/queue|' live/web/terragrunt.hcl; git commit -qam proposal`
+
+// checkPullRequest runs the jobs of a pull request from the cache that main has saved, and then the workflow for a team's own pipeline.
+func (p *pipeline) checkPullRequest() {
+	deploying := p.home
+	p.paste(".", proposal)
+	p.wantOffline(func() { p.gitHub("check", forges.PullRequest).Want(forges.Succeeded) })
+	p.wantOffline(func() { p.wantPreview(p.gitHub("preview", forges.PullRequest)) })
+	p.gitHub("plan", forges.PullRequest).Want(forges.Skipped)
+	p.gitHub("apply", forges.PullRequest).Want(forges.Skipped)
+	p.wantOffline(func() {
+		workflow := blockUnder(p.t, "integrations/github-actions.md", "Add the workflow", "yaml")
+		if job := p.runner().GitHub(workflow, "plan", forges.PullRequest).Want(forges.Succeeded); !strings.Contains(job.Log, "No changes") {
+			p.t.Errorf("the team's own job has not planned:\n%s", job.Log)
+		}
+	})
+	p.paste(".", "git checkout -q main")
+	p.home = deploying
+}
+
+func (p *pipeline) wantPreview(job forges.Result) {
+	p.t.Helper()
+	job.Want(forges.Succeeded, "proposed")
+	p.wantPlanned("prod=planned web=unchanged")
+	if comments := p.api.Comments(); len(comments) != 1 || !strings.Contains(comments[0].Body, strings.TrimSpace(job.Summary)) {
+		p.t.Errorf("want one comment with the summary, got %v", comments)
 	}
+}
 
-	// This unit reads one that is not planned, and that only a stack generates.
-	p.replace("live/web/terragrunt.hcl", "../db", "../stack/.terragrunt-stack/queue")
-	p.wantJob("preview", 0, "Planning", web)
+// checkRejectedState approves a plan although another has failed. The backend rejects its state, which the team recovers from the ref.
+func (p *pipeline) checkRejectedState() {
+	p.merge(`sed -i s/1/2/ modules/size/main.tf; echo 'variable "missing" {}' >live/app/broken.tf`)
+	plan := p.gitHub("plan", forges.Push).Want(forges.Failed)
+	p.wantPlanned("app=failed dev=planned")
+	p.states.reject("dev")
+	p.gitHub("apply", plan.Approval()).Want(forges.Failed)
+
+	p.merge("git rm -q live/app/broken.tf")
+	p.gitHub("apply", p.gitHub("plan", forges.Push).Want(forges.Failed, "tfdeploy recover").Next()).Want(forges.Skipped)
+	p.recover("")
+	p.wantValues("app=north db=db dev=2 network=north prod=1 queue=db web=db")
+	plan = p.gitHub("plan", forges.Manual).Want(forges.Succeeded)
+	p.wantPlanned("app=unchanged dev=unchanged")
+	p.gitHub("apply", plan.Next()).Want(forges.Skipped)
+}
+
+// checkCancellation cancels an apply. The step after it waits for the state, which the backend rejects. The repository refuses the ref too,
+// so only the artifact has that state.
+func (p *pipeline) checkCancellation() {
+	p.addSlowResource("live/dev")
+	plan := p.gitHub("plan", forges.Push).Want(forges.Succeeded)
+	p.wantPlanned("app=unchanged dev=planned")
+	p.states.reject("dev")
+	p.refuseUnsavedRefs()
+	apply := p.gitHub("apply", p.cancelled(plan.Approval())).Want(forges.Cancelled)
+	p.recoverArtifact(apply.Artifacts + "/unsaved-states-1/unsaved.gpg")
+	p.wantTainted("dev")
+}
+
+// checkMergeRequest previews twice on GitLab. The first job fills the cache.
+func (p *pipeline) checkMergeRequest() {
+	p.api.Set(forges.State{})
+	p.paste(".", proposal)
+	p.newMachine("preview")
+	p.wantPreview(p.gitLab("preview", forges.PullRequest))
+	p.wantOffline(func() { p.wantPreview(p.gitLab("preview", forges.PullRequest)) })
+	p.gitLab("plan", forges.PullRequest).Want(forges.Skipped)
+	p.paste(".", "git checkout -q main")
+}
+
+// checkGitLabDeployment continues GitHub's record. It approves plans although another has failed, and recovers a state from the artifact.
+func (p *pipeline) checkGitLabDeployment() {
+	p.newMachine("gitlab")
+	p.merge(`sed -i 's/"1"/"2"/' live/prod/main.tf; echo 'variable "missing" {}' >live/app/broken.tf`)
+	plan := p.gitLab("plan", forges.Push).Want(forges.Warned)
+	p.wantPlanned("app=failed dev=planned prod=planned")
+	p.gitLab("all-planned", plan.Next()).Want(forges.Failed)
+	p.states.reject("prod")
+	p.refuseUnsavedRefs()
+	apply := p.gitLab("apply", plan.Approval()).Want(forges.Failed)
+	p.gitLab("apply", p.gitLab("plan", forges.Manual).Want(forges.Failed).Next()).Want(forges.Skipped)
+	p.recoverArtifact(apply.Artifacts + "/unsaved.gpg")
+	p.wantValues("app=north db=db dev=2 network=north prod=2 queue=db web=db")
+}
+
+// checkGitLabCancellation cancels the apply of a unit, whose state the backend rejects. A cancelled job has no artifacts there.
+func (p *pipeline) checkGitLabCancellation() {
+	p.paste(".", "git rm -q live/app/broken.tf")
+	p.addSlowResource(web)
+	plan := p.gitLab("plan", forges.ManualForAll).Want(forges.Succeeded)
+	p.wantPlanned("app=unchanged db=unchanged dev=unchanged network=unchanged prod=unchanged queue=unchanged web=planned")
+	p.gitLab("all-planned", plan.Next()).Want(forges.Succeeded)
+	p.states.reject("web")
+	p.gitLab("apply", p.cancelled(plan.Approval())).Want(forges.Cancelled)
+	p.recover("")
+	p.wantTainted("web")
+
+	plan = p.gitLab("plan", forges.Manual).Want(forges.Succeeded, "web</code> | planned")
+	p.gitLab("apply", plan.Approval()).Want(forges.Succeeded)
+}
+
+// slowResource has a provisioner that hangs while the file $STARTED is empty. It writes its environment.
+const slowResource = `resource "terraform_data" "slow" {
+  provisioner "local-exec" { command = "env >>$ENVIRONMENTS; test -s $STARTED || { echo yes >$STARTED; exec sleep 300; }" }
+}
+`
+
+func (p *pipeline) addSlowResource(dir string) {
+	p.must(os.RemoveAll(p.probes + "/started"))
+	p.write(dir+"/slow.tf", slowResource)
 	p.merge("true")
-	p.wantRound(0, web)
-
-	p.checkRefusals()
-	p.wantValues(deployed)
 }
 
-// checkCopiedScripts runs the three scripts of an earlier manual, which know neither units nor an order.
-func (p pipeline) checkCopiedScripts() {
-	round := func(want ...string) {
-		p.t.Helper()
-		p.wantJob("plan", 0, "Planning", want...)
-		p.wantJob("apply", 0, "Applying")
-	}
-	round("live/dev", "live/prod")
-	p.merge("sed -i s/1/2/ modules/size/main.tf")
-	round("live/dev")
-	p.merge("tflock --upgrade=acme/demo:1.0.0 --root=//live/prod")
-	round("live/prod")
-	p.wantInstalled("live/prod", "1.0.0")
-	p.wantValues(map[string]string{"dev": "2", "prod": "1"})
+// cancelled returns a trigger whose job is cancelled during slowResource.
+func (p *pipeline) cancelled(t forges.Trigger) forges.Trigger {
+	t.CancelOn = p.probes + "/started"
+	return t
 }
 
-// checkRefusals adds what must not be applied, and then follows the advice.
-func (p pipeline) checkRefusals() {
-	p.write("live/local/main.tf", "terraform {\n  backend \"local\" {}\n}\n")
-	p.write("live/bare/terragrunt.hcl", "terraform {\n  source = \"../../modules//size\"\n}\n")
-	p.write("live/target/main.tf", p.states.backend("target"))
-	p.write("live/target/BUILD.bazel", "load(\"@rules_tf_mirror//tf:defs.bzl\", \"tf_root_module\")\n\n"+
-		"tf_root_module(\n    name = \"target\",\n    module = \":module\",\n)\n")
-	p.merge("tflock")
-	advice := regexp.MustCompile(`--root=-\S+`).FindAllString(p.wantJob("plan", 1, "Planning"), -1)
-	slices.Sort(advice)
-	if want := []string{"--root=-//live/bare", "--root=-//live/local", "--root=-//live/target"}; !slices.Equal(advice, want) {
-		p.t.Fatalf("the job offers %q, want %q", advice, want)
+func (p *pipeline) wantTainted(state string) {
+	p.t.Helper()
+	if !strings.Contains(p.states.text(state), `"tainted"`) {
+		p.t.Fatalf("the state of %s lacks the interrupted resource", state)
 	}
+}
 
-	// The unit that is left out has never been applied, so Terragrunt would give its reader the mock.
-	p.replace("ci/plan", "--root=//live/...", "--root=//live/... "+strings.Join(advice, " "))
-	p.write("live/a/terragrunt.hcl", unitOf(readerModule)+fmt.Sprintf(readsUnit, "../bare"))
-	p.merge("tflock")
-	if out := p.wantJob("plan", 1, "Planning"); !strings.Contains(out, "live/a would be applied with the mock outputs of ") {
-		p.t.Fatalf("the job has failed for another reason:\n%s", out)
-	}
+const originsHook = "../origin.git/hooks/update"
+
+func (p *pipeline) refuseUnsavedRefs() {
+	testtools.WriteScript(p.t, p.ws.Path(originsHook), "#!/bin/sh\ncase $1 in refs/unsaved/*) exit 1; esac\n")
+}
+
+// recoverArtifact follows the manual for a job that could not push the ref.
+func (p *pipeline) recoverArtifact(file string) {
+	p.recover("'" + file + "'")
+	p.paste(".", "rm "+originsHook+"; git push -q origin :refs/applying/directories")
+}
+
+// recover runs that step in a clean checkout, and then the commands that it prints.
+func (p *pipeline) recover(argument string) {
+	p.states.reject("")
+	p.paste(".", p.paste(".", "git clean -dffxq; PLAN_KEY="+forges.PlanKey+" tfdeploy recover "+argument))
+	p.wantNoSecretInChildren()
 }
 
 const includesRoot = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n"
@@ -210,13 +348,16 @@ resource "terraform_data" "function" {
 
 // newPipeline has two root modules, two units, a stack, and the copied scripts. db has a locked source, which calls a locked module.
 // The stack's unit has a local source, and web has none. Each of those four packs a function into its own copy.
-func newPipeline(t *testing.T) pipeline {
+func newPipeline(t *testing.T) *pipeline {
 	terragrunt := testtools.Optional(t, "TERRAGRUNT")
 	archive, _ := filepath.Glob(testtools.Providers(t) + "/*/hashicorp/archive/*/" + hostPlatform() + "/terraform-provider-*") // it is valid
 	if len(archive) == 0 {
 		t.Fatal("PROVIDERS lacks hashicorp/archive")
 	}
-	p := pipeline{project: newGuideRepository(t), states: startStateServer(t), jobs: gitLabJobs(t)}
+	p := &pipeline{
+		project: newGuideRepository(t), states: startStateServer(t), api: forges.Start(t, forges.State{}),
+		probes: t.TempDir(), cache: t.TempDir(),
+	}
 	release := p.reg.Host(terraformHost).Provider("acme/archive").Version("1.0.0", defaultPlatforms)
 	release.Zip(hostPlatform()).Files(registry.File{Name: release.ExecutableName(), Mode: 0o755, Path: archive[0]})
 	const catalogURL = "git::https://git.acme.dev/catalog.git"
@@ -227,7 +368,7 @@ func newPipeline(t *testing.T) pipeline {
 	}))
 	reader := "variable \"name\" {}\n" + outputs("var.name") + fmt.Sprintf(packsFunction, "reader.zip")
 	for name, text := range map[string]string{
-		".gitignore":                      ".terraform\n.terraform.lock.hcl\n.terragrunt-*\n.build\nplans.enc\ntfplan\n",
+		".gitignore":                      ".terraform\n.terraform.lock.hcl\n.terragrunt-*\n.build\nplans.enc\n",
 		"modules/size/main.tf":            outputs(`"1"`),
 		"modules/reader/main.tf":          reader,
 		"live/web/main.tf":                reader,
@@ -243,64 +384,10 @@ func newPipeline(t *testing.T) pipeline {
 	} {
 		p.write(name, text)
 	}
-	writePipeline(t, p.ws.Dir, scriptsAsCopied)
-	p.paste(".", "git init -q --initial-branch=main; git init -q --bare ../origin; git remote add origin ../origin; git add --all")
+	writeCopiedScripts(t, p.ws.Dir)
+	p.paste(".", "git init -q --initial-branch=main; git init -q --bare ../origin.git; git remote add origin ../origin.git; git add .")
 	p.installRules()
-	p.setEnv("PATH=" + filepath.Dir(terragrunt) + ":" + os.Getenv("PATH"))
-	p.addShortCommands()
+	p.addProbes(terragrunt)
 	p.merge("tflock")
 	return p
-}
-
-// gitLabJobs returns the script of each job in the manual's file.
-func gitLabJobs(t *testing.T) map[string]string {
-	var file map[string]struct {
-		Before []string `yaml:"before_script"`
-		Script []string
-	}
-	if err := yaml.Unmarshal(readFile(t, moduleDir, "tests/e2e/testdata/copied-scripts/gitlab.yaml"), &file); err != nil {
-		t.Fatal(err)
-	}
-	jobs := map[string]string{}
-	for name := range file {
-		jobs[name] = strings.Join(slices.Concat(file["default"].Before, file[name].Script), "\n")
-	}
-	return jobs
-}
-
-func (p pipeline) merge(edit string) {
-	p.paste(".", "git clean -dffxq -- '*/.terragrunt-*'\n"+edit+"\ngit add --all; git commit -qm edit; git push -q origin main")
-}
-
-// wantJob runs a job as on a new runner, which has only plans.enc, and has unpacked no package. It compares the exit code, and the
-// directories that follow a word in the output, in any order. It returns that output.
-func (p pipeline) wantJob(name string, code int, word string, dirs ...string) string {
-	p.t.Helper()
-	out := p.paste(".", fmt.Sprintf(`exec 2>&1
-		git clean -dffxq --exclude=/plans.enc --exclude=/.rules_tf_mirror/local
-		export PLAN_KEY=made-up XDG_CACHE_HOME='%s'
-		trap 'echo "exit code $?"; exit 0' EXIT
-		%s`, p.t.TempDir(), p.jobs[name]))
-	var got []string
-	for _, match := range regexp.MustCompile("(?m)^"+word+" (live/.*)$").FindAllStringSubmatch(out, -1) {
-		got = append(got, match[1])
-	}
-	slices.Sort(got)
-	if !strings.HasSuffix(out, fmt.Sprintf("exit code %d\n", code)) || !slices.Equal(got, dirs) || strings.Contains(out, "tfmirror: warning") {
-		p.t.Fatalf("%s: want exit code %d, no warning, and %s %q, got %q:\n%s", name, code, word, dirs, got, out)
-	}
-	return out
-}
-
-func (p pipeline) wantRound(code int, dirs ...string) {
-	p.t.Helper()
-	p.wantJob("plan", 0, "Planning", dirs...)
-	p.wantJob("apply", code, "Applying", dirs...)
-}
-
-func (p pipeline) wantValues(want map[string]string) {
-	p.t.Helper()
-	if diff := cmp.Diff(want, p.states.values()); diff != "" {
-		p.t.Fatalf("the outputs in the states (-want +got):\n%s", diff)
-	}
 }
