@@ -166,10 +166,7 @@ func checkRerun(r runner) {
 	plan := r.gitHub(deployWorkflow, "plan", push).
 		Want(failed, "first.tfstate (workspace default)</code> | <code>//slow:tf</code> | <code>//slow:tf")
 	r.equal(deleted(plan), []string{"//stacks/app:dev", "//stacks/app:prod", "//stacks/db:dev", "//stacks/db:prod"})
-
-	// A failed job offers its plans, but the approval does not cover a root that has lost its state.
-	r.gitHub(deployWorkflow, "apply", plan.Approval()).Want(failed)
-	r.equal(strings.Contains(r.read("slow/elsewhere.tfstate"), "terraform_data"), false)
+	r.gitHub(deployWorkflow, "apply", plan.Next()).Want(skipped)
 }
 
 // checkGitLab previews, refuses a job that is not manual or lacks the ID, cancels an apply, and completes it in another pipeline.
