@@ -207,7 +207,7 @@ func TestEditLeavesDisputedVersions(t *testing.T) {
 	w.lockAndCommit()
 	w.expectLeft(w.edit(0, promoteWithEdits, "prod/asia/a/main.tf:3 1.0.0 > 1.1.0"),
 		"net 1.1.0 [prod/b] [prod/library/main.tf:7]", "net 2.0.0 [prod/c] [prod/library/main.tf:7]",
-		"widget 2.0.0 [prod/asia/a] [prod/asia/a/main.tf:3]")
+		"widget 2.0.0 [prod/asia/a] []") // its constraint is not the cause
 }
 
 func TestEditDropsWhatCannotBeLocked(t *testing.T) {
